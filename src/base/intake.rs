@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use serde::{Deserialize, Serialize};
 use syncline_model::id::ShardId;
 use syncline_model::time::Timestamp;
 
@@ -104,10 +105,40 @@ pub struct IntakeBacklog {
     pub bytes: u64,
     /// The most bytes that may wait; zero if the source has no intake any more.
     pub bytes_max: u64,
-    /// The arrival of the oldest waiting request.
+    /// The arrival of the oldest waiting request, which may be in the spool of a node.
     pub oldest: Option<Timestamp>,
     /// The time that the waiting requests take at the recent pace; `None` if some wait and none has left lately.
     pub drain_in: Option<Duration>,
+}
+
+/// The content of one source's spool on this node.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SpoolLevel {
+    /// The name of the source.
+    pub source: Arc<str>,
+    /// The number of requests that are not processed yet.
+    pub requests: u64,
+    /// The arrival of the oldest of those.
+    pub oldest: Option<Timestamp>,
+    /// The space that all its batches take, also those that are only kept against a failover.
+    pub bytes: u64,
+    /// The most space that they may take.
+    pub bytes_max: u64,
+}
+
+/// The news that a node gives the others while its spools have batches.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SpoolReport {
+    /// The id of the disk. A node that comes back with another one has lost the batches.
+    pub disk: u64,
+    /// The time at which the spools last began to fill, or the node started with them.
+    pub began: Timestamp,
+    /// The number of requests that are not processed yet.
+    pub requests: u64,
+    /// The arrival of the oldest of those.
+    pub oldest: Option<Timestamp>,
 }
 
 /// The store did not answer. Whether anything was written is unknown.
@@ -149,4 +180,20 @@ pub trait IntakeStore: fmt::Debug + Send + Sync + 'static {
         &self,
         homes: &[ShardId],
     ) -> Result<Vec<(IntakeQueue, IntakeDepth)>, IntakeStoreError>;
+
+    /// Encrypts a payload for the spool of `node`; `None` if the store is not encrypted. Works while the store is away. Erasures wait from
+    /// now on until [`Self::release_spool_key`].
+    async fn seal_spooled(&self, _node: &str, _payload: &[u8]) -> Result<Option<Bytes>, IntakeStoreError> {
+        Ok(None)
+    }
+
+    /// Decrypts such a payload; `None` if an erasure has destroyed its key.
+    async fn open_spooled(&self, _sealed: &[u8]) -> Result<Option<Bytes>, IntakeStoreError> {
+        Err(IntakeStoreError("they are encrypted: start the node with the keys that it had".to_owned()))
+    }
+
+    /// Lets erasures go on, because the spool of `node` is empty or given up.
+    async fn release_spool_key(&self, _node: &str) -> Result<(), IntakeStoreError> {
+        Ok(())
+    }
 }

@@ -23,7 +23,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use syncline_model::id::{Epoch, SHARDS, ShardId};
+use syncline_base::intake::SpoolReport;
+use syncline_model::id::{Epoch, NodeId, SHARDS, ShardId};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
@@ -283,6 +284,18 @@ impl Gossip {
             return Err(Error::OtherCard { own: self.node.to_string(), card: card.node.to_string() });
         }
         self.commands.send(GossipCommand::UpdateCard(Box::new(card))).map_err(|_ended| Error::Left)
+    }
+
+    /// Broadcasts the content of this node's spools; `None` if they are empty.
+    #[doc(hidden)]
+    pub fn announce_spool(&self, report: Option<SpoolReport>) {
+        let _gone = self.commands.send(GossipCommand::UpdateSpool(report));
+    }
+
+    /// Returns the newest boot number of each node and the last report of its spools, also for nodes that went down within a day.
+    #[doc(hidden)]
+    pub fn list_spools(&self) -> Vec<(NodeId, u64, Option<SpoolReport>)> {
+        self.news.lock().cards.iter().map(|(node, known)| (node.clone(), known.boot, known.spool)).collect()
     }
 
     /// Replaces the keys; see [`KeyRing`] for the order of the steps.

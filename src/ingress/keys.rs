@@ -36,6 +36,7 @@ pub static SOURCE: KeyTable = KeyTable {
         Key::optional("retention", "how long message ids are remembered"),
         Key::optional("body_max", "maximum size of its bodies, e.g. `20 MiB`; `http.body_max` by default, at most half of `limits.in_flight_bytes`"),
         Key::optional("intake", "maximum size of the webhooks that wait in its [intake](../operating/intake.md) during a spike, e.g. `256 MiB`. With `off`, or without the key, they are refused"),
+        Key::optional("spool", "maximum size of the webhooks that wait in its [spool](../operating/intake.md#the-spool) on each node's disk while Redis is away, e.g. `1 GiB`. Needs `intake`; `off` by default"),
         Key::optional("batch", "how rows of [files](../systems/files.md#importing-a-file) are read").members(&[
             Key::mandatory("message", "the type of a row"),
             Key::optional("id", "expression that identifies it"),

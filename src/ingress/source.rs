@@ -76,6 +76,8 @@ pub struct SourceDef {
     pub body_max: Option<usize>,
     /// The most bytes of its webhooks that may wait in the store; zero for `off`, and `None` if the file does not say.
     pub intake: Option<usize>,
+    /// The most bytes of its webhooks that may wait on a node's disk while Redis is away; zero if it has no spool.
+    pub spool: usize,
     /// The polling settings, if the source is polled.
     pub poll: Option<PollRule>,
     /// The folder that it watches, if it does.
@@ -293,6 +295,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
     let encoding = top.optional_map("encoding").and_then(|fields| EncodingRule::read(fields, item));
     let body_max = top.optional("body_max").and_then(|item| parse_size(&item));
     let intake = top.optional("intake").and_then(|item| parse_intake(&item, !asked_only));
+    let spool = top.optional("spool").map_or(0, |item| parse_spool(&item, intake));
     let names = Names::new(NAMES);
     let messages = top.entries("messages").unwrap_or_default();
     let messages: BTreeMap<_, _> = messages
@@ -340,6 +343,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         retention,
         body_max,
         intake,
+        spool,
         poll,
         watch,
         consume,
@@ -402,6 +406,23 @@ fn parse_intake(item: &Item<'_>, takes_webhooks: bool) -> Option<usize> {
         item.refuse("only webhooks wait in an intake, and this source takes none", "delete `intake`");
     }
     size
+}
+
+fn parse_spool(item: &Item<'_>, intake: Option<usize>) -> usize {
+    let size = match &item.node().kind {
+        YamlKind::Text(text) if text == "off" => return 0,
+        YamlKind::Text(text) => text.parse().ok().map(ByteSize::bytes).filter(|bytes| *bytes >= 64 << 10),
+        _ => None,
+    };
+    if size.is_none() {
+        item.refuse("this is not a size of at least 64 KiB", "write e.g. `spool: 1 GiB`, or `spool: off`");
+    } else if intake.unwrap_or_default() == 0 {
+        item.refuse(
+            "a spool passes its webhooks to the intake, and this source has none",
+            "add `intake: 256 MiB`, or delete `spool`",
+        );
+    }
+    size.unwrap_or_default()
 }
 
 /// Checks that secrets for handshakes and the rules that ask for them go together.

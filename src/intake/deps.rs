@@ -1,6 +1,7 @@
 //! The things that the intake needs from its node, and the shards to which queues belong.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -8,6 +9,7 @@ use bytes::Bytes;
 use syncline_base::deliver::DeliverError;
 use syncline_base::intake::IntakeStore;
 use syncline_model::id::{EntityId, ShardId};
+use syncline_model::time::Timestamp;
 
 /// The dependencies of the intake.
 #[derive(Debug, Clone)]
@@ -33,8 +35,20 @@ pub trait IntakeSite: fmt::Debug + Send + Sync + 'static {
     fn holds(&self, shard: ShardId) -> bool;
     /// Returns the bytes that all intakes may still take, so that the store keeps room for draining them.
     fn measure_room(&self) -> u64;
+    /// Returns true while the store takes no new work.
+    fn is_store_full(&self) -> bool {
+        false
+    }
     /// Tells people durably that acknowledged requests are lost. Reports with the same key count once.
     async fn report_loss(&self, key: &str, problem: &str) -> Result<(), DeliverError>;
+    /// Returns the folder for the spools, if the node has a disk.
+    fn find_spool_folder(&self) -> Option<PathBuf> {
+        None
+    }
+    /// Returns the arrival of the oldest unprocessed request in the spools of all nodes, as far as they have told of it.
+    fn find_oldest_spooled(&self) -> Option<Timestamp> {
+        None
+    }
 }
 
 /// Turns stored requests into messages.

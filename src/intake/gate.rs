@@ -60,6 +60,14 @@ impl BacklogGate {
         self.own_last = position.unwrap_or(self.own_last);
     }
 
+    /// Notes that a batch from the spool is stored at `position`.
+    pub(crate) fn note_replayed(&mut self, position: u64) {
+        if self.passage == Passage::Direct {
+            self.queue();
+        }
+        (self.writes, self.own_last) = (self.writes + 1, position);
+    }
+
     /// Returns the stamp to take before the store is read. It shows afterwards whether the reading has all batches of this node.
     pub(crate) fn stamp(&self) -> Option<u64> {
         (!self.is_writing).then_some(self.writes)

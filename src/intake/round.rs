@@ -1,7 +1,7 @@
 //! Delivers the steps of some batches: many entities at a time, and each entity's batches in order.
 //!
 //! The requests of one batch for one entity go together, so that they share an append. If an entity cannot be reached, all later steps for
-//! its shard are left for another pass, and those for other shards go on.
+//! its shard are left for another pass, and those for other shards go on. If the cause is the entity's own, only its steps are left.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -29,6 +29,9 @@ const TOGETHER_MAX: usize = 32;
 /// The time for which a step is tried before its shard is passed over.
 const PATIENCE: Duration = Duration::from_secs(1);
 
+/// The time after which a round goes on without an entity that does not answer, such as one in an archive that hangs.
+const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+
 /// A step with its origin.
 pub(crate) struct RoundStep {
     pub(crate) batch: IntakeBatchId,
@@ -50,7 +53,7 @@ impl RoundStep {
 pub(crate) struct HeldBackTargets {
     /// `None` stands for a step that may reach any shard.
     shards: BTreeSet<Option<ShardId>>,
-    /// The entities that are full, which does not concern the others of their shards.
+    /// The entities that are full, slow, in an archive that is away or new to a full store, which does not concern the others of their shards.
     entities: BTreeSet<EntityId>,
     /// The last failure.
     pub(crate) cause: Option<DeliverError>,
@@ -64,6 +67,11 @@ impl HeldBackTargets {
         }
         self.has_all()
             || entity.is_some_and(|entity| self.has(entity.shard()) || self.entities.contains(entity))
+    }
+
+    fn add_entity(&mut self, entity: &EntityId, cause: DeliverError) {
+        self.entities.insert(entity.clone());
+        self.cause = Some(cause);
     }
 
     pub(crate) fn has(&self, shard: ShardId) -> bool {
@@ -120,7 +128,17 @@ async fn deliver_to_entity<'s>(
         let began = Instant::now();
         let count = count_together(&steps);
         let attempts: Vec<_> = steps[..count].iter().map(|step| step.step.deliver()).collect();
-        let results = join_all(attempts).await;
+        let results = match entity {
+            None => join_all(attempts).await,
+            Some(entity) => {
+                let Ok(results) = tokio::time::timeout(ANSWER_WITHIN, join_all(attempts)).await else {
+                    let cause = DeliverError::Unavailable(format!("{entity} does not answer"));
+                    blocked.lock().add_entity(entity, cause);
+                    break;
+                };
+                results
+            }
+        };
         let mut outcomes = results.iter();
         steps.retain(|_| outcomes.next().is_none_or(Result::is_err));
         if results.iter().any(Result::is_ok) {
@@ -128,14 +146,15 @@ async fn deliver_to_entity<'s>(
         } else if let Some(error) = results.into_iter().find_map(Result::err) {
             let (since, backoff) =
                 failing.get_or_insert_with(|| (began, Backoff::new(PATIENCE / 100, PATIENCE / 4)));
-            if since.elapsed() < PATIENCE {
+            // Neither an archive nor room in the store is back within a second, and most steps may need them.
+            let is_lasting = error.awaits_archive() || error.is_store_full();
+            if since.elapsed() < PATIENCE && !is_lasting {
                 backoff.wait().await;
+            } else if let Some(entity) = entity.filter(|_| error.affects_one_entity() || is_lasting) {
+                blocked.lock().add_entity(entity, error);
             } else {
                 let mut blocked = blocked.lock();
-                match entity {
-                    Some(entity) if error.affects_one_entity() => blocked.entities.insert(entity.clone()),
-                    _ => blocked.shards.insert(entity.map(EntityId::shard)),
-                };
+                blocked.shards.insert(entity.map(EntityId::shard));
                 blocked.cause = Some(error);
             }
         }

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures::future::join_all;
 use parking_lot::Mutex;
-use syncline_base::intake::{IntakeBacklog, IntakeDepth, IntakeQueue, IntakeStoreError};
+use syncline_base::intake::{IntakeBacklog, IntakeDepth, IntakeQueue, IntakeStoreError, SpoolLevel};
 use syncline_model::id::ShardId;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -16,6 +17,7 @@ use crate::drain::QueueDrain;
 use crate::gate::{BacklogGate, Passage};
 use crate::pressure::SenderPressure;
 use crate::source::{HOLD_MAX, SourceIntake};
+use crate::spool::{self, SourceSpool};
 
 /// The time between two regular looks. Requests are held back from one to the next at most.
 const LOOK_EVERY: Duration = HOLD_MAX;
@@ -41,6 +43,14 @@ pub struct IntakeSource {
     pub region: Option<Arc<str>>,
     /// The most bytes that may wait. With zero, the source is opened only if it has a backlog.
     pub bytes_max: u64,
+    /// The most bytes that may wait on this node's disk while a shared store is away.
+    pub spool_max: u64,
+}
+
+impl IntakeSource {
+    fn locate_queue(&self) -> IntakeQueue {
+        IntakeQueue { home: find_home(self.region.as_deref()), source: self.name.clone() }
+    }
 }
 
 type QueueDepths = BTreeMap<IntakeQueue, IntakeDepth>;
@@ -51,6 +61,8 @@ pub struct Intake {
     deps: Arc<IntakeDeps>,
     homes: Vec<ShardId>,
     sources: BTreeMap<Arc<str>, Arc<SourceIntake>>,
+    /// The queues that belong to no source any more, and for which batches are left in a spool.
+    stranded: Vec<Arc<SourceIntake>>,
     allowance: Arc<AtomicU64>,
     pressure: Arc<SenderPressure>,
     /// The number of drained requests at the last looks, for each queue with a backlog.
@@ -61,33 +73,53 @@ impl Intake {
     /// Reads which sources have a backlog, so that no request overtakes it.
     ///
     /// # Errors
-    /// If the store does not answer.
+    /// If the store does not answer, or the folder of the spools cannot be used.
     pub async fn open(deps: IntakeDeps, sources: Vec<IntakeSource>) -> Result<Arc<Self>, IntakeStoreError> {
         let (homes, deps) = (list_homes(&deps.regions), Arc::new(deps));
         let depths: QueueDepths = deps.store.list_queues(&homes).await?.into_iter().collect();
         let allowance = Arc::new(AtomicU64::new(deps.site.measure_room() / ROOM_PART));
         let pressure = Arc::<SenderPressure>::default();
-        let open = |IntakeSource { name, region, bytes_max }| {
-            let queue = IntakeQueue { home: find_home(region.as_deref()), source: name.clone() };
+        let spooling = sources.iter().filter(|source| deps.is_shared && source.spool_max > 0);
+        let limits = spooling.map(|source| (source.locate_queue(), source.spool_max)).collect();
+        let mut spools = spool::open_spools(&deps, &limits).await?;
+        let open = |queue: IntakeQueue, bytes_max: u64, spool: Option<SourceSpool>| {
             let depth = depths.get(&queue).copied().unwrap_or_default();
-            (
-                name,
-                Arc::new(SourceIntake::new(
-                    &deps,
-                    queue,
-                    bytes_max,
-                    &depth,
-                    allowance.clone(),
-                    pressure.clone(),
-                )),
-            )
+            Arc::new(SourceIntake::new(
+                &deps,
+                queue,
+                bytes_max,
+                &depth,
+                allowance.clone(),
+                pressure.clone(),
+                spool,
+            ))
         };
-        let is_used = |source: &IntakeSource| {
-            source.bytes_max > 0
-                || depths.iter().any(|(queue, depth)| queue.source == source.name && depth.first.is_some())
+        let open_if_used = |source: IntakeSource| {
+            let queue = source.locate_queue();
+            let spool = spools.remove(&queue);
+            let has_backlog =
+                depths.iter().any(|(queue, depth)| queue.source == source.name && depth.first.is_some());
+            let is_used = source.bytes_max > 0 || has_backlog || spool.is_some();
+            is_used.then(|| (source.name, open(queue, source.bytes_max, spool)))
         };
-        let sources = sources.into_iter().filter(is_used).map(open).collect();
-        Ok(Arc::new(Self { deps, homes, sources, allowance, pressure, progress: Mutex::default() }))
+        let sources = sources.into_iter().filter_map(open_if_used).collect();
+        let stranded = spools.into_iter().map(|(queue, spool)| open(queue, 0, Some(spool))).collect();
+        Ok(Arc::new(Self { deps, homes, sources, stranded, allowance, pressure, progress: Mutex::default() }))
+    }
+
+    fn list_spools(&self) -> impl Iterator<Item = (&SourceIntake, &SourceSpool)> {
+        let all = self.sources.values().chain(&self.stranded);
+        all.filter_map(|source| Some((&**source, source.spool.as_ref()?)))
+    }
+
+    /// Returns the id of the disk with this node's spools; `None` if it has none.
+    pub fn find_spool_disk(&self) -> Option<u64> {
+        self.list_spools().next().map(|(_, spool)| spool.disk.id)
+    }
+
+    /// Returns the content of each spool of this node.
+    pub fn measure_spools(&self) -> Vec<SpoolLevel> {
+        self.list_spools().map(|(_, spool)| spool.measure()).collect()
     }
 
     /// Returns the intake of a source, if it has one.
@@ -97,7 +129,17 @@ impl Intake {
 
     /// Watches and drains the queues until it is dropped, which is safe at any moment.
     pub async fn run(self: Arc<Self>, reader: Arc<dyn IntakeReader>) {
-        futures::join!(self.keep_looking(reader), self.keep_repairing());
+        let replays: Vec<_> =
+            self.list_spools().map(|(source, spool)| spool::keep_replaying(source, spool)).collect();
+        let releasing = spool::keep_releasing_key(self.list_spools().map(|(_, spool)| spool).collect());
+        let surveying = crate::survey::keep_surveying(&self.deps, &self.sources, reader.clone());
+        futures::join!(
+            self.keep_looking(reader),
+            surveying,
+            self.keep_repairing(),
+            join_all(replays),
+            releasing
+        );
     }
 
     async fn keep_repairing(&self) {
@@ -215,8 +257,12 @@ impl Intake {
         let mut backlogs = BTreeMap::new();
         for (name, source) in &self.sources {
             let (bytes_max, drain_in) = (source.bytes_max, Some(Duration::ZERO));
-            backlogs
-                .insert(name.to_string(), IntakeBacklog { bytes_max, drain_in, ..IntakeBacklog::default() });
+            // Other nodes do not say of which sources their requests are.
+            let oldest = source.spool.as_ref().and_then(|spool| {
+                spool.measure().oldest.into_iter().chain(self.deps.site.find_oldest_spooled()).min()
+            });
+            let backlog = IntakeBacklog { bytes_max, oldest, drain_in, ..IntakeBacklog::default() };
+            backlogs.insert(name.to_string(), backlog);
         }
         for (queue, depth) in self.deps.store.list_queues(&self.homes).await? {
             let Some((_, oldest)) = depth.first else { continue };

@@ -4,14 +4,16 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use syncline_base::intake::{IntakeBatch, IntakeDepth, IntakeQueue, IntakeStoreError, PushMark, PushResult};
 use syncline_model::time::Timestamp;
 use tokio::time::Instant;
 
 use crate::deps::IntakeDeps;
+use crate::spool::disk::SpoolFile;
 
 /// The time for which a batch is kept so that it can be written again, as for appends.
-const KEPT_FOR: Duration = Duration::from_secs(30);
+pub(crate) const KEPT_FOR: Duration = Duration::from_secs(30);
 
 /// Maximum size of the batches kept, in bytes.
 const KEPT_BYTES_MAX: usize = 32 << 20;
@@ -43,7 +45,9 @@ pub(crate) struct QueueWriter {
 struct KeptBatch {
     at: Instant,
     number: u64,
+    /// Without its payload if it has a `file`.
     batch: IntakeBatch,
+    file: Option<Arc<SpoolFile>>,
 }
 
 impl QueueWriter {
@@ -63,10 +67,11 @@ impl QueueWriter {
         }
     }
 
-    /// Stores a batch and returns its position; `None` if the queue is full.
+    /// Stores a batch and returns its position; `None` if the queue is full. One that has a `file` in the spool is not kept in memory.
     pub(crate) async fn push(
         &mut self,
         batch: &IntakeBatch,
+        file: Option<&Arc<SpoolFile>>,
         bytes_max: u64,
     ) -> Result<Option<u64>, IntakeStoreError> {
         self.attempted += 1;
@@ -74,7 +79,7 @@ impl QueueWriter {
             match self.send(self.acknowledged, self.attempted, Some(batch), bytes_max).await? {
                 PushResult::Stored(position) => {
                     self.position = position;
-                    self.keep(batch);
+                    self.keep(batch, file);
                     return Ok(Some(position));
                 }
                 PushResult::Full => return Ok(None),
@@ -101,6 +106,11 @@ impl QueueWriter {
         self.check().await.is_ok() && self.position <= depth.last && !depth.has_up_to(self.position)
     }
 
+    /// Returns the number of the first file in the spool that may have to be written again.
+    pub(crate) fn find_first_spooled(&self) -> Option<u64> {
+        self.kept.iter().find_map(|kept| Some(kept.file.as_ref()?.number))
+    }
+
     async fn send(
         &self,
         after: u64,
@@ -120,7 +130,15 @@ impl QueueWriter {
         }
         self.position = 0;
         for place in self.kept.partition_point(|kept| kept.number <= last)..self.kept.len() {
-            let KeptBatch { number, batch, .. } = &self.kept[place];
+            let KeptBatch { number, batch, file, .. } = &self.kept[place];
+            let loaded = match file {
+                Some(file) => file.load(&*self.deps.store).await?,
+                None => Ok(batch.clone()),
+            };
+            let Ok(batch) = &loaded else {
+                self.lost_until = Some(batch.oldest);
+                continue;
+            };
             let PushResult::Stored(position) = self.send(last, *number, Some(batch), u64::MAX).await? else {
                 return Err(IntakeStoreError("the store has gone back once more".to_owned()));
             };
@@ -131,14 +149,16 @@ impl QueueWriter {
         Ok(())
     }
 
-    fn keep(&mut self, batch: &IntakeBatch) {
+    fn keep(&mut self, batch: &IntakeBatch, file: Option<&Arc<SpoolFile>>) {
         self.acknowledged = self.attempted;
         if self.deps.is_shared {
-            self.kept_bytes += batch.payload.len();
+            let payload = if file.is_some() { Bytes::new() } else { batch.payload.clone() };
+            self.kept_bytes += payload.len();
             self.kept.push_back(KeptBatch {
                 at: Instant::now(),
                 number: self.attempted,
-                batch: batch.clone(),
+                batch: IntakeBatch { payload, ..*batch },
+                file: file.cloned(),
             });
             self.trim();
         }

@@ -1,7 +1,8 @@
 //! Keeps timers and the messages from the intake in the order of their times, so that a deadline is judged by a message's arrival.
 //!
 //! A timer waits while an earlier request for its process is in the intake ([`PatientTimers`]), and fires before a later one is applied
-//! ([`BacklogDelivery`]). Nobody knows the entity of a raw request, so all timers of such a process wait.
+//! ([`BacklogDelivery`]). Nobody knows the entity of a raw request, so all timers of such a process wait, unless the store is
+//! full and the intake has therefore surveyed its backlog.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,10 +73,11 @@ impl TimerStore for PatientTimers {
         }
         let backlogs = self.ingress.load_backlogs().await.map_err(|error| Error::Unavailable(error.0))?;
         let may_fire = |row: &TimerRow| {
-            let sources = self.senders.get(row.entity.kind()).into_iter().flatten();
-            sources
-                .filter_map(|source| backlogs.get(&**source)?.oldest)
-                .all(|oldest| is_before_backlog(row.due, oldest))
+            self.senders.get(row.entity.kind()).into_iter().flatten().all(|source| {
+                let oldest = backlogs.get(&**source).and_then(|backlog| backlog.oldest);
+                oldest.is_none_or(|oldest| is_before_backlog(row.due, oldest))
+                    || self.ingress.is_backlog_for_others(source, &row.entity, row.due)
+            })
         };
         let may_search = self.searched_at.lock().is_none_or(|at| at.elapsed() >= SEARCH_EVERY);
         if may_search && due.len() == limit && !due.iter().all(may_fire) {
@@ -140,6 +142,8 @@ impl Deliver for BacklogDelivery {
                 if error.affects_one_entity()
                     && self.refusals.lock().note_refusal(&entity, Instant::now()) =>
             {
+                // An archive that hangs fills the mailbox too. Such an entity is not stuck, and its state cannot be read.
+                Box::pin(self.router.state(&entity)).await?;
                 let why = format!(
                     "{entity} has too many messages that wait for their turn; let it go on, then retry this one"
                 );

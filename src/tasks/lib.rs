@@ -27,6 +27,7 @@ pub mod results;
 pub mod rollbacks;
 pub mod senders;
 mod set;
+pub mod spools;
 pub mod sync;
 pub mod tie_out;
 pub mod upkeep;

@@ -17,6 +17,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::clocks::{ClockChecker, ClockComparison, ClockDisagreement, ConfirmDateError};
+use super::spools::SpoolWatch;
 use super::{rollbacks, upkeep};
 
 /// Time between two rounds of deletion.
@@ -57,6 +58,8 @@ pub struct Maintenance {
     checks: Mutex<StoreCheckResults>,
     /// Set if the store has an archive.
     pub archive: OnceLock<Arc<ArchivedJournal>>,
+    /// Set if a source has a spool.
+    pub spools: OnceLock<Arc<SpoolWatch>>,
 }
 
 /// The results of checks of the store.
@@ -94,6 +97,7 @@ impl Maintenance {
             clocks,
             checks: Mutex::new(checks),
             archive: OnceLock::new(),
+            spools: OnceLock::new(),
         }
     }
 
@@ -141,16 +145,17 @@ impl Maintenance {
         Ok(())
     }
 
-    /// Returns the arrival of the oldest request in the intake.
+    /// Returns the arrival of the oldest request in the intake or in a spool.
     async fn find_oldest_request(&self) -> Result<Option<Timestamp>, Error> {
         let Some(store) = self.journal.clone().open_intake() else { return Ok(None) };
+        let spooled = self.spools.get().and_then(|spools| spools.find_oldest());
         let regions: Vec<_> =
             self.router.iter().flat_map(|router| router.regions().names()).map(Arc::from).collect();
         let queues = store
             .list_queues(&syncline_intake::list_homes(&regions))
             .await
             .map_err(|error| Error::Unavailable(error.0))?;
-        Ok(queues.iter().filter_map(|(_, depth)| Some(depth.first?.1)).min())
+        Ok(queues.iter().filter_map(|(_, depth)| Some(depth.first?.1)).chain(spooled).min())
     }
 
     /// Returns the time by which old data may be deleted; `None` while clocks disagree. Raises an alarm when the

@@ -18,7 +18,7 @@ pub fn count_ingress_event(source: &str, kind: &str, outcome: &'static str) {
     INGRESS_EVENTS.add(&[source, kind, outcome], 1);
 }
 
-/// Counts requests at the intake of `source`. `outcome` is one of `accepted`, `refused`, `drained`.
+/// Counts requests at the intake of `source`. `outcome` is one of `accepted`, `refused`, `drained`, `spooled`.
 pub fn count_intake(source: &str, outcome: &'static str, count: u64) {
     INTAKE.add(&[source, outcome], count);
 }

@@ -1,11 +1,13 @@
-//! Measures the store's disk: its free part, and its stalls, so that those are not taken for the node's.
+//! Measures the disk: its free part, its spools, and its stalls, so that those are not taken for the node's.
 
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use syncline_model::time::Timestamp;
 use tokio::time::Instant;
 
-use super::catalog::DISK_STALLED;
+use super::catalog::{DISK_STALLED, SPOOL_BYTES, SPOOL_LIMIT, SPOOL_OLDEST, SPOOL_REQUESTS};
+use crate::intake::SpoolLevel;
 
 /// A flush that takes this long is a stall. Even a spinning disk needs only a tenth of it.
 const STALL: Duration = Duration::from_millis(100);
@@ -25,6 +27,16 @@ pub fn record_flush(took: Duration) {
         *warned_at = Some(Instant::now());
         tracing::warn!(?took, "slow disk: all messages waited for a flush; see syncline_disk_stall_seconds");
     }
+}
+
+/// Sets the gauges of a spool.
+#[expect(clippy::cast_precision_loss, reason = "the numbers are far below 2^53")]
+pub fn record_spool(level: &SpoolLevel, now: Timestamp) {
+    let source = &[&*level.source];
+    SPOOL_REQUESTS.set(source, level.requests as f64);
+    SPOOL_OLDEST.set(source, level.oldest.map_or(0.0, |oldest| now.since(oldest).as_secs_f64()));
+    SPOOL_BYTES.set(source, level.bytes as f64);
+    SPOOL_LIMIT.set(source, level.bytes_max as f64);
 }
 
 /// Returns the size of the disk on which `path` lies and its free part, in bytes; `None` if it does not tell them.

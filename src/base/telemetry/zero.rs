@@ -132,7 +132,7 @@ fn register_source(source: &SourceLabels) {
     INGRESS_EVENTS.register(&[name, "unknown"], &REFUSED);
     INGRESS_EVENTS.register(&[name, "unknown"], &["ignored"]);
     if source.has_intake {
-        INTAKE.register(&[name], &["accepted", "refused", "drained"]);
+        INTAKE.register(&[name], &["accepted", "refused", "drained", "spooled"]);
     }
     for kind in &source.types {
         INGRESS_EVENTS.register(&[name, kind], &TAKEN);

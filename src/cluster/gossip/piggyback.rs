@@ -8,7 +8,9 @@ use std::sync::Arc;
 use bytes::BufMut as _;
 use foca::{BroadcastHandler, Invalidates};
 use parking_lot::{Mutex, MutexGuard};
+use syncline_base::intake::SpoolReport;
 use syncline_model::id::{Epoch, NodeId, SHARDS, ShardId};
+use syncline_model::time::Timestamp;
 
 use super::card::NodeCard;
 use super::peer::SwimPeer;
@@ -26,6 +28,31 @@ pub(super) struct VersionedCard {
     pub(super) boot: u64,
     pub(super) version: u64,
     pub(super) card: NodeCard,
+    /// Follows the card on the wire, where release 0.4 ignores it and still passes it on.
+    pub(super) spool: Option<SpoolReport>,
+}
+
+/// Begins a report of a spool after a card.
+const SPOOL: u8 = 1;
+
+fn put_spool(to: &mut Vec<u8>, report: &SpoolReport) {
+    to.put_u8(SPOOL);
+    to.put_u64(report.disk);
+    to.put_i64(report.began.0);
+    to.put_u64(report.requests);
+    to.put_i64(report.oldest.map_or(i64::MAX, |oldest| oldest.0));
+}
+
+fn read_spool(from: &mut DatagramReader<'_>) -> Option<SpoolReport> {
+    from.read_u8().ok().filter(|kind| *kind == SPOOL)?;
+    let mut next = || from.read_u64().ok();
+    let (disk, began, requests, oldest) = (next()?, next()?.cast_signed(), next()?, next()?.cast_signed());
+    Some(SpoolReport {
+        disk,
+        began: Timestamp(began),
+        requests,
+        oldest: (oldest < i64::MAX).then_some(Timestamp(oldest)),
+    })
 }
 
 /// The newest cards and epochs.
@@ -87,6 +114,9 @@ impl NewsItem {
                 bytes.put_u64(versioned.boot);
                 bytes.put_u64(versioned.version);
                 versioned.card.encode(&mut bytes);
+                if let Some(report) = &versioned.spool {
+                    put_spool(&mut bytes, report);
+                }
             }
             Self::Epoch(shard, epoch) => {
                 bytes.put_u8(EPOCH);
@@ -103,7 +133,8 @@ impl NewsItem {
         match from.read_u8()? {
             CARD => {
                 let (boot, version) = (from.read_u64()?, from.read_u64()?);
-                Ok(Some(Self::Card(VersionedCard { boot, version, card: NodeCard::read(&mut from)? })))
+                let card = NodeCard::read(&mut from)?;
+                Ok(Some(Self::Card(VersionedCard { boot, version, card, spool: read_spool(&mut from) })))
             }
             EPOCH => match (ShardId(from.read_u16()?), Epoch(from.read_u64()?)) {
                 (shard, _) if shard.0 >= SHARDS => Err(DatagramError("there is no such shard")),
@@ -177,7 +208,7 @@ mod tests {
     }
 
     fn versioned(node: &str, boot: u64, version: u64) -> NewsItem {
-        NewsItem::Card(VersionedCard { boot, version, card: card(node) })
+        NewsItem::Card(VersionedCard { boot, version, card: card(node), spool: None })
     }
 
     #[test]
@@ -203,6 +234,16 @@ mod tests {
         let own = versioned("n1", 1, 1).encode();
         assert!(handler.receive_item(&own, None).unwrap().is_some());
         assert!(handler.receive_item(&own, None).unwrap().is_some());
+    }
+
+    #[test]
+    fn a_spool_follows_the_bytes_that_earlier_releases_read() {
+        for oldest in [None, Some(Timestamp(5))] {
+            let spool = Some(SpoolReport { disk: u64::MAX, began: Timestamp(7), requests: 3, oldest });
+            let item = NewsItem::Card(VersionedCard { boot: 1, version: 2, card: card("n2"), spool });
+            assert!(item.encode().starts_with(&versioned("n2", 1, 2).encode()));
+            assert_eq!(NewsItem::decode(&item.encode()), Ok(Some(item)));
+        }
     }
 
     #[test]

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use syncline_base::intake::SpoolReport;
 use syncline_model::id::{Epoch, ShardId};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -25,6 +26,7 @@ const BROKEN_PAUSE: Duration = Duration::from_millis(100);
 pub(super) enum GossipCommand {
     TellEpochs(Vec<(ShardId, Epoch)>),
     UpdateCard(Box<NodeCard>),
+    UpdateSpool(Option<SpoolReport>),
     ReplaceKeys(KeyRing),
     Leave(oneshot::Sender<()>),
 }
@@ -90,6 +92,7 @@ impl GossipTask {
         match command {
             GossipCommand::TellEpochs(epochs) => self.swarm.broadcast_epochs(&epochs),
             GossipCommand::UpdateCard(card) => self.swarm.update_card(*card),
+            GossipCommand::UpdateSpool(spool) => self.swarm.update_spool(spool),
             GossipCommand::ReplaceKeys(keys) => self.swarm.replace_keys(keys),
             GossipCommand::Leave(_) => unreachable!("leaving ends the task where it is received"),
         }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use foca::{AccumulatingRuntime, Foca, OwnedNotification, PeriodicParams, State, Timer};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
+use syncline_base::intake::SpoolReport;
 use syncline_model::id::{Epoch, NodeId, ShardId};
 use tokio::time::Instant;
 
@@ -92,7 +93,7 @@ impl Swarm {
             timers: SwimTimers::default(),
             seal: Seal::new(node, cluster, keys, process),
             news,
-            own: VersionedCard { boot, version: 0, card },
+            own: VersionedCard { boot, version: 0, card, spool: None },
             advertise,
             seeds,
             resolved: Vec::new(),
@@ -249,7 +250,13 @@ impl Swarm {
 
     /// Replaces this node's card and broadcasts it.
     pub(super) fn update_card(&mut self, card: NodeCard) {
-        self.own = VersionedCard { boot: self.own.boot, version: self.own.version + 1, card };
+        (self.own.version, self.own.card) = (self.own.version + 1, card);
+        self.broadcast_card();
+    }
+
+    /// Replaces the report of this node's spools and broadcasts it.
+    pub(super) fn update_spool(&mut self, spool: Option<SpoolReport>) {
+        (self.own.version, self.own.spool) = (self.own.version + 1, spool);
         self.broadcast_card();
     }
 

@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 mod node;
+mod spool;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,6 +33,20 @@ async fn an_unreachable_shard_holds_up_only_its_own_messages_and_keeps_their_ord
     assert_eq!(node.settle().await, "a1 a2 a3 a4");
     assert_eq!(node.load_backlog().await.requests, 0);
     assert!(!node.source.must_queue().await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_archive_that_refuses_or_hangs_holds_up_only_its_entities_and_keeps_their_order() {
+    for archived in [["a", ""], ["", "a"]] {
+        let node = TestNode::start().await;
+        node.scene().archived = archived;
+        node.queue("a1 A1 a2").await;
+        assert_eq!(node.settle().await, "A1", "{archived:?}");
+        node.queue("a3 A2").await;
+        assert_eq!(node.settle().await, "A2", "{archived:?}");
+        node.scene().archived = ["", ""];
+        assert_eq!(node.settle().await, "a1 a2 a3", "{archived:?}");
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -15,6 +15,9 @@ impl IntegrationDiff {
     /// Compares the intakes of the old sources. No change here counts as breaking, because the removal of a source already does.
     pub(super) fn compare_intakes(&mut self, old: &Integration, new: &Integration) {
         for (name, before) in &old.sources {
+            if let Some(change) = new.sources.get(name).and_then(|after| compare_spools(before, after)) {
+                self.add("source", name.to_string(), change, false, BTreeSet::from([name.to_string()]));
+            }
             let change = match (find_limit(before), new.sources.get(name).map(find_limit)) {
                 (Some(_), None) => STRANDED.to_owned(),
                 (None, Some(Some(limit))) => {
@@ -33,4 +36,15 @@ impl IntegrationDiff {
 
 fn find_limit(source: &SourceDef) -> Option<ByteSize> {
     source.intake.filter(|bytes| *bytes > 0).map(|bytes| ByteSize(bytes as u64))
+}
+
+fn compare_spools(before: &SourceDef, after: &SourceDef) -> Option<String> {
+    let (was, is) = (ByteSize(before.spool as u64), ByteSize(after.spool as u64));
+    (was != is).then(|| match (before.spool, after.spool) {
+        (0, _) => format!(
+            "gets a spool of {is}: while Redis is away, an acknowledged webhook is only on one node's disk"
+        ),
+        (_, 0) => "loses its spool: webhooks are refused while Redis is away".to_owned(),
+        _ => format!("its spool was {was}, and is {is}"),
+    })
 }

@@ -2,6 +2,9 @@
 //!
 //! Nobody knows whose data a raw request has, so all batches share one key. An erasure replaces it, waits until the batches with the former
 //! key have left, and destroys that. A push fails if the key was replaced meanwhile, so no acknowledged batch has the former key after that.
+//!
+//! The batches in spools have the same key. A node that has some keeps a file in the key folder, which it reaches without the store.
+//! It writes the file before it reads the key, and an erasure looks for such files after it has replaced the key.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +29,14 @@ const PATIENCE: Duration = Duration::from_secs(2);
 /// Returns the name under which the keys of the intake are kept. It has a built-in kind, so it is no entity of a user's.
 fn name_keys() -> EntityId {
     EntityId::new("upkeep", "intake").expect("it is a valid id")
+}
+
+/// The subfolder of the key folder that has a file for each node with batches in its spools.
+const SPOOLS: &str = "spools";
+
+/// Returns the file of a node. A dot would make it look incomplete.
+fn name_spool_mark(node: &str) -> String {
+    format!("{SPOOLS}/{}", node.replace('.', "%2E"))
 }
 
 /// Encrypts the payload of a batch.
@@ -91,9 +102,41 @@ impl IntakeStore for SealedIntake {
     ) -> Result<Vec<(IntakeQueue, IntakeDepth)>, IntakeStoreError> {
         self.inner.list_queues(homes).await
     }
+
+    async fn seal_spooled(&self, node: &str, payload: &[u8]) -> Result<Option<Bytes>, IntakeStoreError> {
+        let name = name_spool_mark(node);
+        let mark = move |folder: &KeyFolder| {
+            folder.read(&name).map(drop).or_else(|_absent| folder.write(&name, b""))
+        };
+        self.journal.folder.run(mark).await?;
+        Ok(Some(self.journal.load_keys(&name_keys()).await?.seal(SealPurpose::Record, 0, payload).into()))
+    }
+
+    async fn open_spooled(&self, sealed: &[u8]) -> Result<Option<Bytes>, IntakeStoreError> {
+        Ok(self.journal.get_keys(&name_keys()).open(sealed)?.map(Bytes::from))
+    }
+
+    async fn release_spool_key(&self, node: &str) -> Result<(), IntakeStoreError> {
+        let name = name_spool_mark(node);
+        let release = move |folder: &KeyFolder| {
+            folder.discard(&name);
+            folder.list(SPOOLS).map(|left| left.contains(&name))
+        };
+        if self.journal.folder.run(release).await? {
+            let why = format!("{} cannot be deleted from the key folder", name_spool_mark(node));
+            return Err(IntakeStoreError(why));
+        }
+        Ok(())
+    }
 }
 
 impl SealedJournal {
+    /// Returns the nodes that have batches in their spools, whether they are up or not.
+    pub(crate) async fn list_spooling_nodes(&self) -> Result<Vec<String>, Error> {
+        let marks = self.folder.run(|folder| folder.list(SPOOLS)).await?;
+        Ok(marks.iter().map(|mark| mark[SPOOLS.len() + 1..].replace("%2E", ".")).collect())
+    }
+
     /// Waits a moment for the requests that are in the intake now. Returns the sources of which some are still there.
     pub(crate) async fn wait_for_intake(&self) -> Result<Vec<Arc<str>>, Error> {
         let Some(store) = self.inner.clone().open_intake() else { return Ok(Vec::new()) };
@@ -128,6 +171,9 @@ impl SealedJournal {
             })
         };
         self.folder.run(replace).await?;
+        if let Some(node) = self.list_spooling_nodes().await?.first() {
+            return Err(Error::Unavailable(format!("requests are still in the spool of node `{node}`")));
+        }
         if let Some(source) = self.wait_for_intake().await?.first() {
             return Err(Error::Unavailable(format!("requests of `{source}` still wait in the intake")));
         }

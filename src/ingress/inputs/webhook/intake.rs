@@ -12,6 +12,8 @@ use syncline_base::intake::{IntakeBacklog, IntakeStoreError};
 use syncline_base::problem::HttpProblem;
 use syncline_base::telemetry::{self, sample::sampled};
 use syncline_intake::{Intake, IntakeDeps, IntakeRefusal, IntakeSource};
+use syncline_model::id::EntityId;
+use syncline_model::time::Timestamp;
 
 use super::kept;
 use crate::pipeline::receiver::{ReceiverIntake, SourceReceiver};
@@ -48,6 +50,7 @@ impl Ingress {
             name: source.name.clone(),
             region: source.region.clone(),
             bytes_max: source.intake.unwrap_or_default() as u64,
+            spool_max: source.spool as u64,
         };
         let (sources, has_regions) =
             (self.receivers.values().map(describe).collect(), !deps.regions.is_empty());
@@ -72,6 +75,22 @@ impl Ingress {
     /// Returns true if requests of a source may be in an intake.
     pub fn has_intake(&self, source: &str) -> bool {
         self.intake.get().is_some_and(|intake| intake.find_source(source).is_some())
+    }
+
+    /// Returns true if this node can accept the webhooks of some source while the store is away.
+    #[doc(hidden)]
+    pub fn can_spool(&self) -> bool {
+        self.receivers
+            .values()
+            .filter_map(|receiver| receiver.intake.get())
+            .any(|intake| intake.queue.can_spool())
+    }
+
+    /// Returns true if the backlog of a source is known to have no request for `entity` that a timer due at `due` must wait for.
+    #[doc(hidden)]
+    pub fn is_backlog_for_others(&self, source: &str, entity: &EntityId, due: Timestamp) -> bool {
+        let intake = self.intake.get().and_then(|intake| intake.find_source(source));
+        intake.is_some_and(|intake| intake.excludes(entity, due.plus(Self::QUEUED_WITHIN), self.clock.now()))
     }
 
     /// Returns the backlog of each source that has an intake or waiting requests, in the whole cluster.

@@ -67,7 +67,7 @@ impl IntakeHost {
             regions: Vec::new(),
         };
         let bytes_max = if ground.seed % 4 == 3 { 1_000 } else { 1 << 20 };
-        let sources = vec![IntakeSource { name: SOURCE.into(), region: None, bytes_max }];
+        let sources = vec![IntakeSource { name: SOURCE.into(), region: None, bytes_max, spool_max: 0 }];
         let intake = Intake::open(deps, sources).await.map_err(|error| error.0)?;
         let entrance = Entrance { host: host.clone(), source: intake.find_source(SOURCE).unwrap().clone() };
         tokio::spawn(async move {
