@@ -222,6 +222,9 @@ async fn back_up(file: &Path, to: &NodeOptions, out: Printer) -> Result<(), CliE
                     size += part.len();
                     progress.set_message(format!("{} MiB copied", size >> 20));
                 }
+                Err(Error::Unavailable(why)) => {
+                    break Err(CliError::refusal(format!("the backup failed: {why}")));
+                }
                 Err(error) => break Err(to_failure(&error)),
             },
             Ok(None) => break Ok(()),

@@ -12,7 +12,8 @@ use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_api::{self as api, Principal, Refusal};
 use syncline_host::UPKEEP;
-use syncline_journal::{self as journal, ExceptionFilter};
+use syncline_journal::redb::BackupFile;
+use syncline_journal::{self as journal, BackupParts, ExceptionFilter};
 use syncline_outbox::LOST_TIME;
 use syncline_tasks::archiver::close_mended_forks;
 use syncline_tasks::overrides::{Override, OverrideKey, new_override};
@@ -22,7 +23,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::{OperationsService, store_refusal};
 
-/// The time for which that pause lasts unless it is renewed, so that a crash ends it, and the time between two renewals.
+/// The time for which the pause of letters lasts unless it is renewed, so that a crash ends it, and the time between two renewals.
 const PAUSE_FOR: Duration = Duration::from_mins(1);
 const PAUSE_RENEWAL: Duration = Duration::from_secs(20);
 
@@ -32,10 +33,11 @@ const PAUSE_SPREAD: Duration = Duration::from_secs(2);
 /// The time for which a part of a backup waits for its receiver.
 const PATIENCE: Duration = Duration::from_secs(30);
 
+/// The time in which the reason for a failed backup leaves, before its connection is broken off.
+const FAILURE_FLUSH: Duration = Duration::from_secs(1);
+
 /// Number of exceptions read at a time.
 const PAGE: usize = 500;
-
-type BackupParts = mpsc::Receiver<Result<Bytes, journal::Error>>;
 
 impl OperationsService {
     pub(super) async fn accept_loss(
@@ -160,19 +162,29 @@ impl OperationsService {
         self.rights.check(who, ActionKind::Manage, "store")?;
         tracing::info!(who = who.0, "backing up the store");
         self.audit_action(who, ("export", "began a backup of the store"), "the store", "").await;
-        let parts = if self.journal.is_shared() {
-            self.back_up_shared(who).await
-        } else {
-            self.journal.backup().await
+        let parts = match self.journal.back_up_moment().await.map_err(to_refusal)? {
+            Some(parts) => parts,
+            None => self.back_up_by_entity(who).await.map_err(to_refusal)?,
         };
-        let parts = parts.map_err(to_refusal)?;
-        let parts = stream::unfold(parts, |mut parts| async move { Some((parts.recv().await?, parts)) });
+        let parts = stream::unfold((parts, None::<journal::Error>), |(mut parts, failure)| async move {
+            if let Some(error) = failure {
+                tokio::time::sleep(FAILURE_FLUSH).await;
+                return Some((Err(error), (parts, None)));
+            }
+            Some(match parts.recv().await? {
+                Ok(part) => (Ok(part), (parts, None)),
+                Err(error) => (Ok(Bytes::from(BackupFile::encode_failure(&error))), (parts, Some(error))),
+            })
+        });
         Ok(parts.map_err(Into::into).boxed())
     }
 
-    /// Backs up a store that is read entity by entity. Messages between entities pause meanwhile: one could else be sent in the backup
-    /// of its sender, and missing in that of its receiver.
-    async fn back_up_shared(&self, who: &Principal) -> Result<BackupParts, journal::Error> {
+    /// Backs up a store entity by entity, while a node of 0.4 holds a shard. Messages between entities pause meanwhile: one could else be
+    /// sent in the backup of its sender, and missing in that of its receiver.
+    async fn back_up_by_entity(&self, who: &Principal) -> Result<BackupParts, journal::Error> {
+        tracing::warn!(
+            "a node of release 0.4 holds a shard: messages between records pause during the backup"
+        );
         self.overrides.refresh().await?;
         let paused = self.overrides.current().connectors.get(ENTITY).map(|pause| pause.reason.clone());
         if paused.as_deref() == Some(BACKUP_REASON) {

@@ -4,6 +4,7 @@
 //! backup  magic "SYNB" | version u8 | part… | end
 //! part    length u32 | rows as in the log | crc32c u32            (big endian)
 //! end     0 u32 | number of rows u64 | crc32c u32
+//! failure 0xffffffff | length u32 | reason                        (in place of the rest, before the connection is broken off)
 //! ```
 
 use std::fmt;
@@ -29,6 +30,9 @@ use crate::{Error, keys};
 
 const MAGIC: &[u8] = b"SYNB\x01";
 
+/// Begins the reason why a backup has failed.
+const FAILURE: &[u8] = &[0xff; 4];
+
 /// Approximate size of a part, in bytes of rows.
 const PART: usize = 256 << 10;
 
@@ -40,6 +44,10 @@ const PATIENCE: Duration = Duration::from_mins(1);
 
 /// Size of a write to a new store, in bytes.
 const BATCH: usize = 16 << 20;
+
+/// The unused bytes that any file of a backup may have, and how often one with more is compacted.
+const SLACK: u64 = 1 << 20;
+const COMPACTIONS_MAX: u32 = 4;
 
 /// A consistent view of a whole store at one moment.
 pub(super) struct BackupView {
@@ -215,6 +223,24 @@ impl TargetStore {
         write(&self.database, &std::mem::take(&mut self.batch), None)
     }
 
+    /// Gives back the file's unused room, if that is much. A file grows by doubling, and one page near its end keeps all of that.
+    fn shrink(&mut self) -> Result<(), TransactionFailure> {
+        self.flush()?;
+        let failed = |error: &dyn fmt::Display| TransactionFailure::Io(error.to_string());
+        // A compaction may leave its own bookkeeping at the end. After one more commit, the next one puts that elsewhere.
+        for _ in 0..COMPACTIONS_MAX {
+            let transaction = self.database.begin_write()?;
+            let stats = transaction.stats()?;
+            let used = stats.allocated_pages() * stats.page_size() as u64;
+            if self.new.metadata().map_err(|error| failed(&error))?.len() <= used + used / 8 + SLACK {
+                return Ok(transaction.abort()?);
+            }
+            transaction.commit()?;
+            self.database.compact().map_err(|error| failed(&error))?;
+        }
+        Ok(())
+    }
+
     /// Closes the store, checks all of it and gives it its final name.
     pub(super) fn finish(mut self) -> Result<VerifyReport, Error> {
         self.flush().map_err(TransactionFailure::into_error)?;
@@ -266,7 +292,7 @@ impl BackupFile {
     pub fn write_chunk(&mut self, bytes: &[u8]) -> Result<(), Error> {
         self.bytes.extend_from_slice(bytes);
         let mut read = 0;
-        if !self.begun && self.bytes.len() >= MAGIC.len() {
+        if !self.begun && self.bytes.len() >= MAGIC.len() && !self.bytes.starts_with(FAILURE) {
             if !self.bytes.starts_with(MAGIC) {
                 return Err(Error::Corrupt(
                     "the node sends no backup that this program reads: use the program of the node's release"
@@ -275,12 +301,24 @@ impl BackupFile {
             }
             (self.begun, read) = (true, MAGIC.len());
         }
-        while self.begun && !self.ended {
+        while self.begun && !self.ended && !self.bytes[read..].starts_with(FAILURE) {
             let Some(taken) = self.restore_part(read)? else { break };
             read += taken;
         }
         self.bytes.drain(..read);
-        Ok(())
+        let reason = self.bytes.strip_prefix(FAILURE).and_then(keys::read_text);
+        reason.map_or(Ok(()), |(reason, _)| Err(Error::Unavailable(reason.to_owned())))
+    }
+
+    /// Returns the bytes from which [`Self::write_chunk`] learns why a backup has failed. They follow a whole part.
+    #[doc(hidden)]
+    pub fn encode_failure(error: &Error) -> Vec<u8> {
+        let mut bytes = FAILURE.to_vec();
+        match error {
+            Error::Unavailable(reason) => keys::push_text(&mut bytes, reason),
+            other => keys::push_text(&mut bytes, &other.to_string()),
+        }
+        bytes
     }
 
     /// Writes the part that begins at `start` and returns its length; `None` if it is not complete yet.
@@ -334,10 +372,11 @@ impl BackupFile {
     ///
     /// # Errors
     /// If the backup is incomplete or the check fails. Then there is nothing at the path.
-    pub fn finish(self) -> Result<VerifyReport, Error> {
+    pub fn finish(mut self) -> Result<VerifyReport, Error> {
         if !self.ended {
             return Err(Error::Unavailable("the backup ended too early: take it again".to_owned()));
         }
+        self.target.shrink().map_err(TransactionFailure::into_error)?;
         self.target.finish()
     }
 }

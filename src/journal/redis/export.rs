@@ -1,164 +1,176 @@
-//! Reads a Redis store as a backup: the rows that the embedded store would have, so that there is one format to verify and restore.
+//! Writes a Redis store as a backup: the rows that the embedded store would have, so that there is one format to verify and restore.
 //!
-//! Redis has no view of one moment across many calls. Each entity is read as of one moment, and entities that pass data on are read before
-//! those that get it: a poll's cursor is then never ahead of the messages that it has delivered.
+//! Under a [`BackupMark`], all rows are of one moment. Nodes of 0.4 know no mark. Beside them, each entity is read as of a moment of its
+//! own, and entities that pass data on are read before those that get it: a poll's cursor is then never ahead of the messages that it has
+//! delivered.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::try_join_all;
 use redis::Value;
-use syncline_base::codec;
-use syncline_base::intake::IntakeStore as _;
-use syncline_model::id::{EntityId, ShardId};
+use syncline_base::intake::{IntakeQueue, IntakeStore as _};
+use syncline_model::id::{EntityId, SHARDS, ShardId};
 use tokio::sync::mpsc;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::functions::FunctionCall;
+use super::export_reads::{ExportedEntity, HeadMerge, HeadPages, PAGE, ReadMoment, WHAT, all_names};
 use super::lists::heads_range;
-use super::{Redis, names, reply};
+use super::mark::{BackupMark, LOCK_SHARD};
+use super::{PAUSE, Redis, reply};
 use crate::index::read_list;
 use crate::intake::{self, IntakeSummary};
 use crate::redb::{BackupWriter, TableName};
 use crate::rows::{self, StoredEffect, StoredHead};
-use crate::{EntityStore as _, Error, OperationsStore as _, keys};
+use crate::{BackupParts, EntityStore as _, Error, OperationsStore as _, keys};
 
-/// The kinds whose entities hand messages to others and then move on, in the order in which they are read.
+/// The kinds whose entities hand messages to others and then move on, in the order in which they are read without a mark.
 const FIRST: [&str; 6] = ["poll", "reconcile", "record_sync", "record_list", "tie_out_run", "quarantine"];
 
-/// The kind that is read last, because messages refer to files that were stored before them. Its records are large.
-const LAST: &str = "blob";
+/// The kind that is read last without a mark, because messages refer to files that were stored before them. Its records are large.
+const BLOB: &str = "blob";
 
-/// Number of entities, and of records of one, that are read at a time.
-const PAGE: usize = 32;
+/// The time after a failover in which the nodes write again what it has lost. A moment within it could lack a letter.
+const RECOVERY: Duration = Duration::from_secs(5);
 
-/// Number of search terms read at a time.
-const TERMS_PAGE: usize = 1_000;
-
-/// Number of times that an entity is read, if its oldest records are deleted meanwhile.
-const READS_MAX: u32 = 10;
-
-const WHAT: &str = "a backup";
-
-type BytePairs = Vec<(Vec<u8>, Vec<u8>)>;
-
-/// An entity as of one moment.
-pub(super) struct ExportedEntity {
-    pub(super) id: EntityId,
-    pub(super) head: StoredHead,
-    pub(super) fields: BytePairs,
-    pub(super) exceptions: BytePairs,
-    /// Its last records.
-    pub(super) records: Vec<Bytes>,
-}
+/// The time for which a part waits for its receiver. An abandoned backup would keep its mark.
+const PATIENCE: Duration = Duration::from_mins(1);
 
 /// A backup that is being written.
-struct RedisExport<'r> {
-    redis: &'r Redis,
-    out: &'r mpsc::Sender<Result<Bytes, Error>>,
+pub(super) struct RedisExport {
+    redis: Arc<Redis>,
+    out: mpsc::Sender<Result<Bytes, Error>>,
+    /// How often a server was replaced before the backup.
+    changes: u64,
+    moment: ReadMoment,
     writer: BackupWriter,
     counters: BTreeMap<(TableName, Vec<u8>), u64>,
-    /// Hashes of the entities that it has.
+    /// Hashes of the entities that it has, if it has no mark.
     entities: HashSet<u64>,
 }
 
-impl Redis {
-    /// Sends the whole store, until it is done or the receiver is dropped.
-    pub(super) async fn export(&self, out: mpsc::Sender<Result<Bytes, Error>>) {
-        let (writer, counters, entities) = Default::default();
-        if let Err(error) = (RedisExport { redis: self, out: &out, writer, counters, entities }).run().await {
-            tracing::warn!(%error, "backup not finished");
-            let _ = out.send(Err(error)).await;
+impl RedisExport {
+    /// Starts a backup of one moment. Returns `None` if a node of 0.4 holds a shard.
+    pub(super) async fn start_marked(redis: Arc<Redis>) -> Result<Option<BackupParts>, Error> {
+        while redis.shared.has_changed_within(RECOVERY) {
+            tokio::time::sleep(PAUSE).await;
         }
+        let (export, parts) = Self::open(redis, ReadMoment::Marked).await?;
+        let Some(mark) = BackupMark::place(&export.redis).await? else { return Ok(None) };
+        tokio::spawn(export.run(Some(mark)));
+        Ok(Some(parts))
     }
 
-    pub(super) async fn call_reading(
-        &self,
-        shard: ShardId,
-        name: &'static str,
-        arguments: &[&[u8]],
-    ) -> Result<Vec<Value>, Error> {
-        let call = FunctionCall::reading(name, self.shared.names.lease(shard));
-        let call = arguments.iter().fold(call, FunctionCall::arg);
-        reply::read_list(WHAT, self.read_shard(shard, &self.read_command(&call)).await?)
+    /// Starts a backup in which each entity is of a moment of its own.
+    pub(super) async fn start_unmarked(redis: Arc<Redis>) -> Result<BackupParts, Error> {
+        let (export, parts) = Self::open(redis, ReadMoment::Present).await?;
+        tokio::spawn(export.run(None));
+        Ok(parts)
     }
 
-    async fn read_members(
-        &self,
-        shard: ShardId,
-        list: &str,
-        range: (&[u8], &[u8]),
-        limit: usize,
-    ) -> Result<Vec<Vec<u8>>, Error> {
-        let mut command = redis::cmd("ZRANGEBYLEX");
-        command.arg(self.shared.names.shard_key(shard, list)).arg(range).arg("LIMIT").arg(0).arg(limit);
-        let members = reply::read_list(WHAT, self.read_shard(shard, &command).await?)?;
-        members.into_iter().map(|member| reply::read_bytes(WHAT, member)).collect()
-    }
-
-    pub(super) async fn export_entity(&self, id: EntityId) -> Result<ExportedEntity, Error> {
-        for _ in 0..READS_MAX {
-            let mut parts =
-                self.call_reading(id.shard(), "entity_rows", &[&names::entity(&id)]).await?.into_iter();
-            let mut next = || parts.next().unwrap_or(Value::Nil);
-            let (fields, exceptions) = (read_pairs(next())?, read_pairs(next())?);
-            let count: u64 = reply::read_number(WHAT, next())?;
-            let head = fields.iter().find(|(name, _)| name == b"h").map_or(&[][..], |(_, head)| head);
-            let head = StoredHead::read(head)?;
-            if let Some(records) = self.export_records(&id, head.seq, count).await? {
-                return Ok(ExportedEntity { id, head, fields, exceptions, records });
-            }
-        }
-        Err(Error::Corrupt(format!("the records of {id} do not end at its head")))
-    }
-
-    /// Reads the `count` records up to number `last`. Returns `None` if some have been deleted since.
-    async fn export_records(
-        &self,
-        id: &EntityId,
-        last: u64,
-        count: u64,
-    ) -> Result<Option<Vec<Bytes>>, Error> {
-        let (mut records, mut next) = (Vec::new(), (last + 1).saturating_sub(count));
-        while next <= last {
-            let limit = usize::try_from(last + 1 - next).unwrap_or(PAGE).min(PAGE);
-            let page = match self.records(id, next, limit).await {
-                Err(Error::Archived { .. }) => return Ok(None),
-                page => page?,
-            };
-            let first = page
-                .first()
-                .map(|frame| codec::decode_record(frame))
-                .transpose()
-                .map_err(rows::decode_error)?;
-            if first.is_none_or(|first| first.seq != next) {
-                return Ok(None);
-            }
-            next += page.len() as u64;
-            records.extend(page);
-        }
-        Ok(Some(records))
-    }
-}
-
-impl RedisExport<'_> {
-    async fn run(mut self) -> Result<(), Error> {
-        let changes = self.redis.shared.changes_so_far();
+    async fn open(redis: Arc<Redis>, moment: ReadMoment) -> Result<(Self, BackupParts), Error> {
+        let (changes, mut writer) = (redis.shared.changes_so_far(), BackupWriter::default());
         // Nodes note how many messages they have acknowledged. Read later, these counts would be ahead of the records.
-        for (key, value) in self.redis.notes().await? {
-            self.writer.put(TableName::Meta, &keys::note(&key), value.as_bytes());
+        for (key, value) in redis.notes().await? {
+            writer.put(TableName::Meta, &keys::note(&key), value.as_bytes());
         }
-        self.add_intake().await?;
-        for kind in FIRST {
-            self.add_entities(heads_range(kind, None), PAGE, |_| true).await?;
+        let ((out, parts), (counters, entities)) = (mpsc::channel(4), Default::default());
+        Ok((Self { redis, out, changes, moment, writer, counters, entities }, parts))
+    }
+
+    /// Sends the whole store, until it is done or the receiver is dropped.
+    async fn run(mut self, mark: Option<BackupMark>) {
+        let added = match &mark {
+            None => self.add_by_entity().await,
+            Some(mark) => {
+                let added = tokio::select! {
+                    added = self.add_moment(mark) => added,
+                    error = mark.keep() => Err(error),
+                };
+                mark.remove().await;
+                added
+            }
+        };
+        if let Err(error) = self.finish(added).await {
+            tracing::warn!(%error, "backup not finished");
+            let _ = self.out.send(Err(error)).await;
         }
-        let all = (b"-".to_vec(), b"+".to_vec());
-        self.add_entities(all, PAGE, |kind| kind != LAST && !FIRST.contains(&kind)).await?;
-        self.add_entities(heads_range(LAST, None), 2, |_| true).await?;
-        for shard in ShardId::all() {
-            self.add_terms(shard).await?;
-            self.add_counters(shard).await?;
+    }
+
+    async fn finish(&mut self, mut added: Result<(), Error>) -> Result<(), Error> {
+        if added.is_ok() {
+            added = self.add_shared_rows().await;
         }
+        // This is also the cause of most other errors that come with it.
+        if self.redis.shared.changes_so_far() != self.changes {
+            return Err(Error::Unavailable(
+                "a Redis server was replaced during the backup: take it again".to_owned(),
+            ));
+        }
+        added?;
+        let last = std::mem::take(&mut self.writer).finish();
+        self.send(last).await
+    }
+
+    async fn add_moment(&mut self, mark: &BackupMark) -> Result<(), Error> {
+        // Rows that arrive in order fill the pages of the backup's file. Most of a large store are stubs.
+        let (mut heads, mut stored) = (HeadMerge::new(), vec![0; usize::from(SHARDS)]);
+        while let Some((id, head)) = heads.read_next(&self.redis).await? {
+            stored[usize::from(id.shard().0)] += usize::from(head.place.is_none());
+            self.add_head(&id, &head);
+            self.send_part().await?;
+        }
+        // A drained backlog stays in memory until the mark leaves its shard.
+        let mut shards: Vec<_> = ShardId::all().collect();
+        shards.sort_by_key(|shard| {
+            (*shard == LOCK_SHARD, mark.queues.iter().all(|(queue, _)| queue.home != *shard))
+        });
+        for shard in shards {
+            for (queue, last) in &mark.queues {
+                if queue.home == shard {
+                    self.add_queue(queue, *last).await?;
+                }
+            }
+            let pages = HeadPages::new(shard, self.moment, all_names()).without_stub_list();
+            let count = self.add_entities(pages, |_, head| head.place.is_none()).await?;
+            self.add_terms_and_counters(shard).await?;
+            mark.finish_shard(shard).await?;
+            // A node of 0.4 needs no lease to bring an entity back from the archive.
+            if count != stored[usize::from(shard.0)] {
+                return Err(Error::Unavailable(format!(
+                    "a node of release 0.4 changed shard {shard} during the backup: take it again"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    async fn add_by_entity(&mut self) -> Result<(), Error> {
+        // A request that is drained meanwhile is in its entity, which is read later.
+        let shards: Vec<_> = ShardId::all().collect();
+        let queues = self.redis.list_queues(&shards).await.map_err(|error| Error::Unavailable(error.0))?;
+        for (queue, depth) in queues {
+            self.add_queue(&queue, depth.last).await?;
+        }
+        for kind in FIRST.map(Some).into_iter().chain([None, Some(BLOB)]) {
+            let range = kind.map_or_else(all_names, |kind| heads_range(kind, None));
+            let wants = move |id: &EntityId, _: &StoredHead| {
+                kind.is_some() || (id.kind() != BLOB && !FIRST.contains(&id.kind()))
+            };
+            for shard in &shards {
+                self.add_entities(HeadPages::new(*shard, self.moment, range.clone()), wants).await?;
+            }
+        }
+        for shard in shards {
+            self.add_terms_and_counters(shard).await?;
+        }
+        Ok(())
+    }
+
+    /// Adds the rows that may be newer than the entities, and the sums of the counters.
+    async fn add_shared_rows(&mut self) -> Result<(), Error> {
         for holding in self.redis.holdings().await? {
             self.writer.put(
                 TableName::Epochs,
@@ -172,81 +184,111 @@ impl RedisExport<'_> {
         for ((table, key), count) in &self.counters {
             self.writer.put(*table, key, &count.to_be_bytes());
         }
-        if self.redis.shared.changes_so_far() != changes {
-            return Err(Error::Unavailable(
-                "a Redis server was replaced during the backup: take it again".to_owned(),
-            ));
-        }
-        send(self.out, self.writer.finish()).await
+        Ok(())
     }
 
     async fn send_part(&mut self) -> Result<(), Error> {
         match self.writer.take_part() {
-            Some(part) => send(self.out, part).await,
+            Some(part) => self.send(part).await,
             None => Ok(()),
         }
     }
 
-    /// Adds the requests that wait now. One that is drained meanwhile is in its entity, which is read later.
-    async fn add_intake(&mut self) -> Result<(), Error> {
-        let homes: Vec<_> = ShardId::all().collect();
-        let queues = self.redis.list_queues(&homes).await.map_err(|error| Error::Unavailable(error.0))?;
-        for (queue, depth) in queues {
-            let mut summary = IntakeSummary::default();
-            while summary.last < depth.last {
-                let rows = self.redis.read_queue(&queue, summary.last, 4_096, 1 << 20).await?;
-                if rows.is_empty() {
-                    break;
-                }
-                for (position, value) in rows {
-                    summary.add(position, &value);
-                    self.writer.put(TableName::Meta, &intake::build_batch_key(&queue, position), &value);
-                }
-                self.send_part().await?;
+    async fn send(&self, part: Vec<u8>) -> Result<(), Error> {
+        let sent = self.out.send_timeout(Ok(part.into()), PATIENCE).await;
+        sent.map_err(|_not_taken| Error::Unavailable("nobody takes the backup any more".to_owned()))
+    }
+
+    /// Adds the requests of a queue up to the position `last`.
+    async fn add_queue(&mut self, queue: &IntakeQueue, last: u64) -> Result<(), Error> {
+        let (mut summary, mut positions) = (IntakeSummary::default(), BTreeSet::new());
+        let mut add = |writer: &mut BackupWriter, position: u64, value: &[u8]| {
+            if position <= last && positions.insert(position) {
+                summary.add(position, value);
+                writer.put(TableName::Meta, &intake::build_batch_key(queue, position), value);
             }
-            self.writer.put(TableName::Meta, &intake::build_summary_key(&queue), &summary.encode());
+        };
+        let mut after = 0;
+        while after < last {
+            let rows = self.redis.read_queue(queue, after, 4_096, 1 << 20).await?;
+            after = rows.last().map_or(last, |(position, _)| *position);
+            for (position, value) in rows {
+                add(&mut self.writer, position, &value);
+            }
+            self.send_part().await?;
         }
+        // Those that were drained before they were read have been saved by now.
+        let mut number = 0_u64;
+        while self.moment == ReadMoment::Marked {
+            let place = number.to_string();
+            let mut saved =
+                self.redis.read_at(queue.home, "saved_batch", self.moment, &[place.as_bytes()]).await?;
+            let (Some(source), Some(position), Some(value)) = (saved.next(), saved.next(), saved.next())
+            else {
+                break;
+            };
+            if reply::read_text(WHAT, source)? == *queue.source {
+                add(&mut self.writer, reply::read_number(WHAT, position)?, &reply::read_bytes(WHAT, value)?);
+            }
+            self.send_part().await?;
+            number += 1;
+        }
+        summary.last = positions.last().copied().unwrap_or(0);
+        self.writer.put(TableName::Meta, &intake::build_summary_key(queue), &summary.encode());
         Ok(())
     }
 
+    /// Adds the entities that are wanted, and returns their number. Under a mark, their heads are in the backup already.
     async fn add_entities(
         &mut self,
-        (from, to): (Vec<u8>, Vec<u8>),
-        page: usize,
-        wants: fn(&str) -> bool,
-    ) -> Result<(), Error> {
-        for shard in ShardId::all() {
-            let mut from = from.clone();
-            loop {
-                let mut members = self.redis.read_members(shard, "k", (&from, &to), page).await?;
-                // A stub follows the name of its entity.
-                for member in &mut members {
-                    member.truncate(member.iter().position(|byte| *byte == 0).map_or(0, |zero| zero + 1));
-                }
-                let ids = members.iter().map(|member| {
-                    keys::read_entity(member).ok_or_else(|| rows::corruption_error("an entity"))
-                });
-                let ids = ids.collect::<Result<Vec<_>, _>>()?.into_iter().filter(|id| wants(id.kind()));
-                let redis = self.redis;
-                for entity in try_join_all(ids.map(|id| redis.export_entity(id))).await? {
-                    self.add_entity(&entity)?;
+        mut pages: HeadPages,
+        wants: impl Fn(&EntityId, &StoredHead) -> bool,
+    ) -> Result<usize, Error> {
+        let (redis, moment, mut count) = (self.redis.clone(), self.moment, 0);
+        loop {
+            let mut page = pages.read_next(&redis).await?;
+            if page.is_empty() {
+                return Ok(count);
+            }
+            page.retain(|(id, head)| wants(id, head));
+            count += page.len();
+            for (id, stub) in page.extract_if(.., |(_, head)| head.place.is_some()) {
+                self.add_head(&id, &stub);
+            }
+            self.send_part().await?;
+            let at_once = if page.iter().any(|(id, _)| id.kind() == BLOB) { 2 } else { PAGE };
+            for heads in page.chunks(at_once) {
+                let reads: Vec<_> =
+                    heads.iter().map(|(id, _)| redis.export_entity_at(id.clone(), moment)).collect();
+                for entity in try_join_all(reads).await? {
+                    if moment == ReadMoment::Present {
+                        self.add_head(&entity.id, &entity.head);
+                    }
+                    self.add_rows(&entity)?;
                     self.send_part().await?;
                 }
-                let Some(last) = members.last().filter(|_| members.len() == page) else { break };
-                from = [b"(", &last[..last.len() - 1], &[1]].concat();
             }
         }
-        Ok(())
     }
 
-    fn add_entity(
+    /// Adds the head of an entity, or its stub.
+    fn add_head(&mut self, id: &EntityId, head: &StoredHead) {
+        let name = keys::entity(id);
+        if self.moment == ReadMoment::Present {
+            self.entities.insert(xxh3_64(&name));
+        }
+        self.writer.put(TableName::Heads, &name, &head.encode());
+        for counter in head.list_census_keys(id.kind()) {
+            self.count(TableName::Census, counter, 1);
+        }
+    }
+
+    /// Adds all of an entity but its head.
+    fn add_rows(
         &mut self,
         ExportedEntity { id, head, fields, exceptions, records }: &ExportedEntity,
     ) -> Result<(), Error> {
         let (name, owned) = (keys::entity(id), keys::owner_prefix(id, 0));
-        self.entities.insert(xxh3_64(&name));
-        self.writer.put(TableName::Heads, &name, &head.encode());
-        self.count(TableName::Census, keys::status(id.kind(), &head.status), 1);
         if head.ended && !records.is_empty() {
             self.writer.put(TableName::Ended, &keys::time_key(head.updated_at, &name), &[]);
         }
@@ -299,29 +341,28 @@ impl RedisExport<'_> {
         Ok(())
     }
 
-    /// Adds the search terms of a shard, except those of entities that began after it was read.
-    async fn add_terms(&mut self, shard: ShardId) -> Result<(), Error> {
-        let mut from = b"-".to_vec();
-        loop {
-            let terms = self.redis.read_members(shard, "T", (&from, b"+"), TERMS_PAGE).await?;
-            for term in &terms {
-                if keys::read_text(term).is_some_and(|(_, entity)| self.entities.contains(&xxh3_64(entity))) {
-                    self.writer.put(TableName::Terms, term, &[]);
+    async fn add_terms_and_counters(&mut self, shard: ShardId) -> Result<(), Error> {
+        let mut next = Some(b"-".to_vec());
+        while let Some(from) = next.take() {
+            let terms;
+            (terms, next) = self.redis.read_backup_page(shard, "backup_terms", self.moment, &[&from]).await?;
+            for term in reply::read_list(WHAT, terms)? {
+                let term = reply::read_bytes(WHAT, term)?;
+                // Without a mark, the term's entity may have begun after its shard was read.
+                if self.moment == ReadMoment::Marked
+                    || keys::read_text(&term)
+                        .is_some_and(|(_, owner)| self.entities.contains(&xxh3_64(owner)))
+                {
+                    self.writer.put(TableName::Terms, &term, &[]);
                 }
             }
             self.send_part().await?;
-            let Some(last) = terms.last().filter(|_| terms.len() == TERMS_PAGE) else { return Ok(()) };
-            from = [b"(", last.as_slice()].concat();
         }
-    }
-
-    async fn add_counters(&mut self, shard: ShardId) -> Result<(), Error> {
-        let mut command = redis::cmd("HGETALL");
-        command.arg(self.redis.shared.names.shard_key(shard, "b"));
-        let tallies = (keys::TALLIES, self.redis.read_shard(shard, &command).await?);
-        let months = self.redis.call_reading(shard, "daily_counters", &[]).await?;
-        for (kind, counters) in months.into_iter().map(|month| (keys::COUNTS, month)).chain([tallies]) {
-            for (name, count) in reply::into_pairs(reply::read_list(WHAT, counters)?) {
+        let mut lists = self.redis.read_at(shard, "backup_counters", self.moment, &[]).await?;
+        for kind in [keys::TALLIES, keys::COUNTS] {
+            for (name, count) in
+                reply::into_pairs(reply::read_list(WHAT, lists.next().unwrap_or(Value::Nil))?)
+            {
                 let key = keys::status(kind, &reply::read_text(WHAT, name)?);
                 self.count(TableName::Census, key, reply::read_number(WHAT, count)?);
             }
@@ -332,15 +373,4 @@ impl RedisExport<'_> {
     fn count(&mut self, table: TableName, key: Vec<u8>, by: u64) {
         *self.counters.entry((table, key)).or_default() += by;
     }
-}
-
-async fn send(out: &mpsc::Sender<Result<Bytes, Error>>, part: Vec<u8>) -> Result<(), Error> {
-    out.send(Ok(part.into()))
-        .await
-        .map_err(|_dropped| Error::Unavailable("nobody takes it any more".to_owned()))
-}
-
-fn read_pairs(value: Value) -> Result<BytePairs, Error> {
-    let read = |(name, value)| Ok((reply::read_bytes(WHAT, name)?, reply::read_bytes(WHAT, value)?));
-    reply::into_pairs(reply::read_list(WHAT, value)?).map(read).collect()
 }

@@ -329,8 +329,8 @@ impl RedisErrorClass {
                 "MOVED" | "ASK" | "TRYAGAIN" | "CLUSTERDOWN" | "MASTERDOWN" | "READONLY" | "LOADING" | "BUSY"
                 | "NOREPLICAS" | "UNKILLABLE",
             ) => Self::Elsewhere,
-            // The second is the answer of a function while its slot moves.
-            _ if ["Function not found", "non local key"]
+            // The last two are answers of a function while its slot moves.
+            _ if ["Function not found", "non local key", "during rehashing"]
                 .iter()
                 .any(|text| error.to_string().contains(text)) =>
             {

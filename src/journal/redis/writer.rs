@@ -56,6 +56,8 @@ pub(super) enum RedisJobResult {
     Answered(Value),
     /// The call was not carried out: another server holds the slot, or the server is not ready.
     Elsewhere(String),
+    /// The call was not carried out, because a backup has frozen its shard. `again`: an earlier attempt may have been.
+    Frozen { again: bool },
     /// The call failed.
     Failed(Error),
 }
@@ -209,6 +211,9 @@ impl RedisWriter {
             let doubted = job.of.is_some_and(|shard| changed || self.place.shared.is_doubted(shard));
             let outcome = match (answered, &short) {
                 _ if doubted => RedisJobResult::Failed(Error::Unavailable(IN_DOUBT.to_owned())),
+                (Ok(Value::SimpleString(word)), _) if word == "FROZEN" => {
+                    RedisJobResult::Frozen { again: job.again }
+                }
                 (Ok(_), Some(short)) => RedisJobResult::Failed(Error::Unavailable(short.clone())),
                 (Ok(value), None) => RedisJobResult::Answered(value),
                 (Err(error), _) if error.code() == Some("OOM") => RedisJobResult::Failed(Error::Unavailable(

@@ -7,6 +7,7 @@ mod damage;
 mod disk;
 mod files;
 mod group;
+mod moment;
 mod opening;
 mod power;
 mod queue;

@@ -52,12 +52,13 @@ local function intake_read(keys, args)
 end
 
 -- ARGV: source, then the position and the checksum of each batch.
-local function intake_remove(keys, args)
+local function intake_remove(keys, args, is_marked)
   local t, source, requests, bytes = tag(keys), args[1], 0, 0
   local stream = t .. ':i:' .. source
   for k = 2, #args, 2 do
     local position, batch = first_batch(stream, args[k] .. '-0')
     if position == args[k] and sub(batch, 1, 8) == args[k + 1] then
+      if is_marked then save_batch(t, source, position, batch) end
       redis.call('XDEL', stream, position .. '-0')
       requests, bytes = requests + count_requests(batch), bytes + #batch
     end
@@ -93,7 +94,7 @@ local function intake_wipe(keys, args)
 end
 
 register('intake_push', whole(intake_push))
-register('intake_remove', whole(intake_remove), 'allow-oom')
+register('intake_remove', saving(intake_remove), 'allow-oom')
 register('intake_wipe', whole(intake_wipe), 'allow-oom')
 read_only('intake_read', intake_read)
 read_only('intake_list', intake_list)

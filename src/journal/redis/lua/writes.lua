@@ -11,7 +11,7 @@ local function call_off(t, hash, entity, effect, at, at_ms)
   local row = redis.call('HGET', hash, 'o' .. effect)
   if not row then return end
   local due = sub(row, 3, 10)
-  if byte(row, 1) == 0 and at < due then
+  if byte(row, 1) == 0 and is_before(at, due) then
     due = at
     redis.call('ZADD', t .. ':o:' .. connector_of(row), at_ms, entity .. '\0' .. effect)
   end
@@ -63,7 +63,7 @@ end
 --   known messages (field, value, ms or ''), settled effects, emitted effects (id, connector, ms, value), called off effects,
 --   cleared timers, set timers (name, ms, value), closed exceptions, opened exceptions (id, value), terms, counters,
 --   the list of the rows in the search index, if it changes, daily counters
-local function append(keys, args, is_epoch_checked)
+local function append(keys, args, is_marked, is_epoch_checked)
   local refusal = not is_epoch_checked and fenced(keys[1], args[1])
   if refusal then return refusal end
   local t, entity, at, at_ms, ended = tag(keys), args[9], args[11], args[12], args[13] == '1'
@@ -107,7 +107,7 @@ local function append(keys, args, is_epoch_checked)
   end
   for k = 2, keys_last do
     local value = stored[k]
-    if value and (byte(value, 1) == 0 or sub(value, 2, 9) >= at) then
+    if value and (byte(value, 1) == 0 or not is_before(sub(value, 2, 9), at)) then
       local answer = sub(value, 10)
       if k > 2 then
         redis.call('HSET', hash, args[known], sub(args[known + 1], 1, 9) .. answer)
@@ -173,10 +173,10 @@ local function append(keys, args, is_epoch_checked)
     redis.call('ZADD', t .. ':q', 0, args[k])
     redis.call('HSET', t .. ':Q', args[k], args[k + 1])
   end
-  for k = terms, terms_last do redis.call('ZADD', t .. ':T', 0, args[k]) end
-  for k = tallies, tallies_last do redis.call('HINCRBY', t .. ':b', args[k], 1) end
+  for k = terms, terms_last do add_term(t, args[k], is_marked) end
+  for k = tallies, tallies_last do add_count(t, 'b', args[k], is_marked) end
   for k = rows, rows_last do replace_index(t, hash, args[k]) end
-  for k = counts, counts_last do redis.call('HINCRBY', t .. ':d:' .. sub(args[k], 1, 7), args[k], 1) end
+  for k = counts, counts_last do add_count(t, 'd:' .. sub(args[k], 1, 7), args[k], is_marked) end
 
   local kind, status, before = args[10], sub(args[8], 50), head and sub(head, 50)
   if status ~= before then
@@ -196,7 +196,7 @@ end
 
 -- ARGV: epoch, whether it is sent again, then for each record the number of its further arguments for `append`, and those.
 -- Returns the answers of `append`: up to the first duplicate, and without the refusal of any record but the first.
-local function append_run(keys, args)
+local function append_run(keys, args, is_marked)
   local refusal = fenced(keys[1], args[1])
   if refusal then return {refusal} end
   local run, i = {}, 3
@@ -213,7 +213,7 @@ local function append_run(keys, args)
     if head and sub(head, 1, 40) == one[4] .. one[6] then written = k end
   end
   for k, one in ipairs(run) do
-    local answer = k <= written and {'OK', 'before'} or append(keys, one, true)
+    local answer = k <= written and {'OK', 'before'} or append(keys, one, is_marked, true)
     if k == 1 or answer[1] == 'OK' or answer[1] == 'DUP' then answers[k] = answer end
     if answer[1] ~= 'OK' then break end
   end
@@ -233,7 +233,7 @@ local function progress(keys, args)
   local index, member = t .. ':o:' .. connector, entity .. '\0' .. effect
   if byte(row, 2) == 1 and called_off == '\0' then
     called_off = '\1'
-    if uncertain == '\0' and stored < due then
+    if uncertain == '\0' and is_before(stored, due) then
       due, due_ms = stored, redis.call('ZSCORE', index, member)
     end
   end
@@ -266,10 +266,10 @@ local function save_snapshot(keys, args)
   if not stored[1] and find_stub(tag(keys), args[2]) then return {'OK'} end
   local seq, chain = ZERO8, ZERO32
   if stored[1] then seq, chain = sub(stored[1], 1, 8), sub(stored[1], 9, 40) end
-  if args[3] == ZERO8 or args[3] > seq or (args[3] == seq and args[4] ~= chain) then
+  if args[3] == ZERO8 or is_before(seq, args[3]) or (args[3] == seq and args[4] ~= chain) then
     return {'CONFLICT', seq}
   end
-  if not stored[2] or sub(stored[2], 1, 8) <= args[3] then redis.call('HSET', hash, 's', args[5]) end
+  if not stored[2] or not is_before(args[3], sub(stored[2], 1, 8)) then redis.call('HSET', hash, 's', args[5]) end
   return {'OK'}
 end
 
@@ -299,9 +299,9 @@ local function compact(keys, args)
     for k = 1, #all, 2 do
       if byte(all[k]) == 100 and byte(all[k + 1]) == 1 then
         local expires = sub(all[k + 1], 2, 9)
-        if expires < now then
+        if is_before(expires, now) then
           gone[#gone + 1] = all[k]
-        elseif not earliest or expires < earliest then
+        elseif not earliest or is_before(expires, earliest) then
           earliest = expires
         end
       end
@@ -330,11 +330,11 @@ local function compact(keys, args)
   return {forgotten, trimmed, #ended == limit and 1 or 0, passed}
 end
 
-register('append', whole(append))
-register('append_run', whole(append_run))
-register('progress', whole(progress))
-register('save_snapshot', save_snapshot)
-register('index', whole(index))
-register('remove_event', whole(remove_event), 'allow-oom')
-register('trim', trim, 'allow-oom')
-register('compact', whole(compact), 'allow-oom')
+register('append', saving(append, 9))
+register('append_run', saving(append_run, 10))
+register('progress', saving(progress, 2))
+register('save_snapshot', saving(save_snapshot, 2))
+register('index', saving(index, 1))
+register('remove_event', saving(remove_event, 2), 'allow-oom')
+register('trim', postponed(trim, {'OK', '0'}), 'allow-oom')
+register('compact', postponed(compact, {0, 0, 0, 0}), 'allow-oom')

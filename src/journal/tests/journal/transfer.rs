@@ -15,7 +15,7 @@ use crate::kit::{Chain, at, emit_effect, key, open_exception, take_all};
 use crate::server::{Server, three_masters};
 
 /// Returns a store with every kind of row.
-async fn write_rich_store(place: &tempfile::TempDir) -> SharedJournal {
+pub(super) async fn write_rich_store(place: &tempfile::TempDir) -> SharedJournal {
     let journal: SharedJournal =
         Arc::new(Redb::open(write_store(place, 40).await, RedbOptions::default()).unwrap());
     let epoch = take_all(&*journal).await[0].epoch;
@@ -44,7 +44,7 @@ async fn write_rich_store(place: &tempfile::TempDir) -> SharedJournal {
     journal
 }
 
-async fn describe(journal: &SharedJournal) -> Vec<String> {
+pub(super) async fn describe(journal: &SharedJournal) -> Vec<String> {
     take_all(&**journal).await;
     let mut seen = Vec::new();
     for kind in ["order", "poll", "blob"] {
