@@ -2,10 +2,10 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 mod failures;
-#[expect(dead_code, reason = "the journal's tests use the rest")]
 #[path = "../../journal/tests/kit.rs"]
 mod kit;
 mod laws;
+mod model;
 mod requests;
 mod resting;
 #[expect(dead_code, reason = "the journal's tests use the rest")]

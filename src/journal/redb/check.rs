@@ -185,6 +185,11 @@ fn check_records(
     if !gives_state {
         history.state.seq = stored.first.unwrap_or(stored.head.seq + 1) - 1;
     }
+    if let Some(folded) =
+        folded.as_ref().filter(|folded| !gives_state && folded.state.seq == history.state.seq)
+    {
+        (history.state, history.hash, has_state) = (folded.state.clone(), folded.hash, true);
+    }
     let mut last = None;
     while history.state.seq < stored.head.seq {
         let (from, to) = (history.state.seq + 1, stored.head.seq + 1);
@@ -197,7 +202,7 @@ fn check_records(
             return Ok(Err(format!("record {from} is missing")));
         }
         for frame in frames {
-            if last.is_none() && !gives_state {
+            if last.is_none() && !has_state {
                 match codec::decode_record(&frame) {
                     Ok(record) => history.hash = record.prev,
                     Err(error) => return Ok(Err(format!("record {from}: {error}"))),
