@@ -2,10 +2,11 @@
 //! connectors. Reads the store directly, so it wakes no entity, and sends nothing.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::{BTreeMap, BinaryHeap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::try_join_all;
 use syncline_actors::id::EntityId;
 use syncline_actors::process::{BUILTIN, Process};
 use syncline_actors::rights::DeploymentFacts;
@@ -14,13 +15,14 @@ use syncline_api::{AffectedRecords, BusinessEffect, Refusal};
 use syncline_base::codec;
 use syncline_integration::Integration;
 use syncline_integration::review::{CallChecker, may_change_calls};
-use syncline_journal::{History, SharedJournal};
+use syncline_journal::{History, JournalHead, SharedJournal, StoredHistory};
 use tokio::time::Instant;
 
 use super::run_blocking;
+use crate::sight::AT_ONCE;
 use crate::{paging, store_refusal};
 
-/// The time for reading the records of one process, and again for replaying them.
+/// The time for each pass over the records of one process, and for replaying them.
 const PATIENCE: Duration = Duration::from_mins(1);
 
 /// Maximum number of records of a process that are replayed: those that changed last.
@@ -30,13 +32,31 @@ const REPLAYED_MAX: usize = 10_000;
 const ENTRIES_MAX: usize = 10_000;
 
 /// Number of records that are listed at a time.
-const PAGE: usize = 500;
+const PAGE: usize = 5_000;
 
 /// Maximum number of groups in a result, and of examples in a group.
 const GROUPS_MAX: usize = 10;
 const EXAMPLES_MAX: usize = 3;
 
-/// A pass over the records of one process.
+/// A pass over the heads of one process.
+struct HeadPass {
+    skips_resting: bool,
+    until: Instant,
+    after: Option<String>,
+    has_ended: bool,
+}
+
+impl HeadPass {
+    fn new(skips_resting: bool) -> Self {
+        Self { skips_resting, until: Instant::now() + PATIENCE, after: None, has_ended: false }
+    }
+
+    fn is_late(&self) -> bool {
+        Instant::now() > self.until
+    }
+}
+
+/// The search for a deployment's effect on one process.
 pub(super) struct EffectScan<'s> {
     journal: &'s SharedJournal,
     effect: BusinessEffect,
@@ -64,7 +84,10 @@ impl<'s> EffectScan<'s> {
             }
             let effect = BusinessEffect { process: kind.to_owned(), ..BusinessEffect::default() };
             let mut scan = Self { journal, effect, obstacles: BTreeMap::new() };
-            let (newest, total) = scan.read_all(calls.as_ref()).await?;
+            let (newest, total, running) = scan.list_newest().await?;
+            if let Some(calls) = &calls {
+                scan.check_running(calls, running).await?;
+            }
             if let Some(process) = process {
                 scan.replay((old.catalog.newest(kind), process), newest, total).await?;
             }
@@ -89,41 +112,79 @@ impl<'s> EffectScan<'s> {
         Ok(effects)
     }
 
-    /// Checks the calls of running records. Returns the records that changed last, the newest first, and the number of all.
-    async fn read_all(&mut self, calls: Option<&CallChecker<'_>>) -> Result<(Vec<EntityId>, u64), Refusal> {
-        let (until, mut newest) = (Instant::now() + PATIENCE, BinaryHeap::new());
-        let (mut after, mut total) = (None::<String>, 0);
-        loop {
-            let heads = self.journal.heads(&self.effect.process, after.as_deref(), PAGE).await;
-            let heads = heads.map_err(|error| store_refusal(&error))?;
-            after = heads.get(PAGE - 1).map(|last| last.entity.key().to_owned());
-            // A rejected message leaves a journal, but no record.
-            for head in heads.into_iter().filter(|head| !head.status.is_empty()) {
-                if let Some(calls) = calls.filter(|_| !head.ended) {
-                    self.check_calls(calls, &head.entity).await?;
-                }
-                total += 1;
+    /// Returns the records that changed last, the newest first, the number of all, and of those that are running.
+    async fn list_newest(&mut self) -> Result<(Vec<EntityId>, u64, u64), Refusal> {
+        let (mut pass, mut newest) = (HeadPass::new(false), BinaryHeap::new());
+        let (mut total, mut running) = (0, 0);
+        while let Some(heads) = self.read_page(&mut pass).await? {
+            for head in heads {
+                (total, running) = (total + 1, running + u64::from(!head.ended));
                 newest.push(Reverse((head.updated_at, head.entity)));
                 if newest.len() > REPLAYED_MAX {
                     newest.pop();
                 }
             }
-            self.effect.is_partial = after.is_some() && Instant::now() > until;
-            if after.is_none() || self.effect.is_partial {
-                return Ok((
-                    newest.into_sorted_vec().into_iter().map(|Reverse((_, id))| id).collect(),
-                    total,
-                ));
-            }
         }
+        Ok((newest.into_sorted_vec().into_iter().map(|Reverse((_, id))| id).collect(), total, running))
     }
 
-    async fn check_calls(&mut self, calls: &CallChecker<'_>, id: &EntityId) -> Result<(), Refusal> {
-        // A load from cached pages does not yield by itself.
-        tokio::task::yield_now().await;
-        let loaded = self.journal.load(id).await.map_err(|error| store_refusal(&error))?;
+    /// Returns the next heads; `None` at the end, or if time has run out.
+    async fn read_page(&mut self, pass: &mut HeadPass) -> Result<Option<Vec<JournalHead>>, Refusal> {
+        if pass.has_ended || pass.is_late() {
+            self.effect.is_partial |= !pass.has_ended;
+            return Ok(None);
+        }
+        let (kind, after) = (&self.effect.process, pass.after.as_deref());
+        let heads = if pass.skips_resting {
+            self.journal.list_stored_heads(kind, after, PAGE).await
+        } else {
+            self.journal.heads(kind, after, PAGE).await
+        };
+        let mut heads = heads.map_err(|error| store_refusal(&error))?;
+        pass.after = heads.get(PAGE - 1).map(|last| last.entity.key().to_owned());
+        pass.has_ended = pass.after.is_none();
+        // A rejected message leaves a journal, but no record.
+        heads.retain(|head| !head.status.is_empty());
+        Ok(Some(heads))
+    }
+
+    /// Checks the calls of the records that are `running`. Those that rest come last, since most of the work under way is in the store.
+    async fn check_running(&mut self, calls: &CallChecker<'_>, running: u64) -> Result<(), Refusal> {
+        let mut stored = HashSet::new();
+        for skips_resting in [true, false] {
+            // A resting record has queued no call, so only its process can have an obstacle.
+            if !skips_resting && !calls.has_obstacles() {
+                self.effect.running += running.saturating_sub(stored.len() as u64);
+                break;
+            }
+            let mut pass = HeadPass::new(skips_resting);
+            while let Some(mut heads) = self.read_page(&mut pass).await? {
+                heads.retain(|head| !head.ended && !stored.contains(&head.entity));
+                for some in heads.chunks(AT_ONCE) {
+                    if pass.is_late() {
+                        self.effect.is_partial = true;
+                        return Ok(());
+                    }
+                    // A load from cached pages does not yield by itself.
+                    tokio::task::yield_now().await;
+                    let loads: Vec<_> = some.iter().map(|head| self.journal.load(&head.entity)).collect();
+                    let loaded = try_join_all(loads).await.map_err(|error| store_refusal(&error))?;
+                    for (head, loaded) in some.iter().zip(loaded) {
+                        self.check_calls(calls, &head.entity, &loaded);
+                    }
+                }
+                stored.extend(heads.into_iter().filter(|_| skips_resting).map(|head| head.entity));
+            }
+            if !pass.has_ended {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_calls(&mut self, calls: &CallChecker<'_>, id: &EntityId, loaded: &StoredHistory) {
         // A damaged record makes no calls, with either integration.
-        let Ok(history) = History::rebuild(id, &loaded) else { return Ok(()) };
+        let Ok(history) = History::rebuild(id, loaded) else { return };
         let found = calls.find_obstacles(&history.state);
         self.effect.running += 1;
         self.effect.stranded += u64::from(!found.is_empty());
@@ -134,7 +195,6 @@ impl<'s> EffectScan<'s> {
                 group.examples.push(id.to_string());
             }
         }
-        Ok(())
     }
 
     async fn replay(
