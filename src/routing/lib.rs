@@ -59,8 +59,8 @@ use router::PeerClient;
 pub use router::Router;
 use table::HolderTable;
 
-/// Version of the protocol between nodes.
-pub const PROTOCOL: u32 = 1;
+/// Version of the requests between nodes. Each node's card tells it, so that none is sent a request that it cannot read.
+pub const PROTOCOL: u32 = 2;
 
 /// A node's configuration in its cluster.
 #[derive(Debug, Clone)]
@@ -224,7 +224,6 @@ impl ClusterMembership {
             transport: transport.clone(),
             members: gossip.members(),
             progress: shown.clone(),
-            without_totals: Mutex::default(),
         };
         let router = Router::in_cluster(deps.host.clone(), config.regions.clone(), Arc::new(others));
         let is_urgent = watch::Sender::new(false);

@@ -36,7 +36,7 @@ use super::counts::BoardSnapshot;
 use super::gate::{GateTicket, GateVerdict, StoreGate};
 use super::inbox::ExceptionTotals;
 use super::table::{ChangeSubscription, HolderTable};
-use super::wire::{PeerDeliverError, PeerRequest, PeerResponse};
+use super::wire::{PeerDeliverError, PeerRequest, PeerResponse, TOTALS_SINCE};
 
 /// The longest time a message waits for its shard to get a holder. Longer than a planned move takes; a takeover takes as long as a lease, and senders retry
 /// after that.
@@ -75,8 +75,6 @@ pub(super) struct PeerClient {
     pub(super) transport: Transport,
     pub(super) members: watch::Receiver<Arc<GossipMembers>>,
     pub(super) progress: watch::Receiver<DriverProgress>,
-    /// The boot number of each node that runs an older release. It logs an error whenever it is asked for totals.
-    pub(super) without_totals: parking_lot::Mutex<BTreeMap<NodeId, u64>>,
 }
 
 /// The place of a shard.
@@ -500,17 +498,15 @@ impl PeerClient {
         peer: Peer,
         shards: BTreeSet<ShardId>,
     ) -> Option<(BTreeSet<ShardId>, ExceptionTotals)> {
-        let boot = self.members.borrow().get(&peer.node)?.boot;
-        if self.without_totals.lock().get(&peer.node) == Some(&boot) {
+        if self.members.borrow().get(&peer.node)?.card.protocol < TOTALS_SINCE {
             return None;
         }
         let ask = PeerRequest::ExceptionTotals(shards).encode().ok()?;
         let answered = self.transport.call(&peer, ask, COUNTED_WITHIN).await;
-        if let PeerResponse::ExceptionTotals(shards, totals) = PeerResponse::decode(&answered.ok()?).ok()? {
-            return Some((shards, totals));
+        match PeerResponse::decode(&answered.ok()?).ok()? {
+            PeerResponse::ExceptionTotals(shards, totals) => Some((shards, totals)),
+            _ => None,
         }
-        self.without_totals.lock().insert(peer.node, boot);
-        None
     }
 
     /// Returns those of `shards` that members other than `me` hold, by holder.

@@ -19,6 +19,9 @@ use syncline_base::deliver::{DeliverError, InFlightLimit, Priority, Reply};
 
 use super::inbox::ExceptionTotals;
 
+/// The first version of the protocol that has [`PeerRequest::ExceptionTotals`].
+pub(super) const TOTALS_SINCE: u32 = 2;
+
 /// A request from one node to another. The receiver never forwards it: it answers, or names the holder of the shard.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum PeerRequest {
@@ -51,7 +54,7 @@ pub(super) enum PeerRequest {
         /// The filter and layout of the overview.
         query: Box<OverviewQuery>,
     },
-    /// Return the totals of the open exceptions of these shards, as far as you hold them. Release 0.4 does not know this request.
+    /// Return the totals of the open exceptions of these shards, as far as you hold them.
     ExceptionTotals(BTreeSet<ShardId>),
 }
 
