@@ -67,9 +67,9 @@ pub use sync::{
     RememberedCopy, ReplacedValue, UndoSearch, is_cut_echo_of, is_echo_of, is_respelt, is_sync_memory,
     recall_copy,
 };
-pub use waiting::{
-    RecoveryOptions, UNCLAIMED_MAX, build_stranded_check, is_stranded, is_unclaimed, list_recovery_options,
-};
+#[doc(hidden)]
+pub use waiting::UNCLAIMED_MAX;
+pub use waiting::{RecoveryOptions, build_stranded_check, is_stranded, is_unclaimed, list_recovery_options};
 
 /// Maximum number of states that an instance may enter in one decision. Stops definitions that loop.
 const HOPS_MAX: usize = 32;

@@ -11,7 +11,6 @@ use syncline_journal::archive::BlockPlace;
 use tokio::sync::OnceCell;
 
 use crate::disk_cache::DiskCache;
-use crate::index::IndexRun;
 use crate::objects::ArchiveObjects;
 use crate::segment::{BlockItems, read_block};
 
@@ -24,9 +23,12 @@ const ENTRY_BYTES: usize = 256;
 /// Items that all their readers get from one request.
 type SharedItems = Arc<OnceCell<BlockItems>>;
 
-/// The blocks that were read last, each with its size, and the sum of the sizes.
+/// Blocks, each with its size.
+type SizedBlocks = LruCache<BlockPlace, (SharedItems, usize)>;
+
+/// The blocks that were read last, and the sum of their sizes.
 #[derive(Debug)]
-struct RecentBlocks(Mutex<(LruCache<BlockPlace, (SharedItems, usize)>, usize)>);
+struct RecentBlocks(Mutex<(SizedBlocks, usize)>);
 
 impl Default for RecentBlocks {
     fn default() -> Self {
@@ -72,7 +74,7 @@ pub(crate) struct ArchiveCache {
     entities: RecentBlocks,
     rows: RecentBlocks,
     /// The directories of all current runs, since each look-up needs them all. They take about a 400th of the index's size.
-    directories: Mutex<HashMap<IndexRun, SharedItems>>,
+    directories: Mutex<HashMap<String, SharedItems>>,
     pub(crate) disk: OnceLock<Arc<DiskCache>>,
 }
 
@@ -103,18 +105,18 @@ impl ArchiveCache {
         self.rows.get_or_read(place, || read_block(objects, place)).await
     }
 
-    /// Returns the entries of a run's directory.
+    /// Returns the entries of the directory at `place`.
     pub(crate) async fn read_directory(
         &self,
-        objects: &dyn ArchiveObjects,
-        run: &IndexRun,
+        place: &str,
+        read: impl Future<Output = Result<BlockItems, Error>>,
     ) -> Result<BlockItems, Error> {
-        let entry = self.directories.lock().entry(run.clone()).or_default().clone();
-        entry.get_or_try_init(|| run.read_directory(objects)).await.cloned()
+        let entry = self.directories.lock().entry(place.to_owned()).or_default().clone();
+        entry.get_or_try_init(|| read).await.cloned()
     }
 
     /// Drops the directories of runs that were merged.
-    pub(crate) fn drop_directories(&self, is_merged: impl Fn(&IndexRun) -> bool) {
-        self.directories.lock().retain(|run, _| !is_merged(run));
+    pub(crate) fn drop_directories(&self, is_merged: impl Fn(&str) -> bool) {
+        self.directories.lock().retain(|place, _| !is_merged(place));
     }
 }

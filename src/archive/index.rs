@@ -29,12 +29,20 @@ const MERGED_ROWS_MAX: u64 = 1 << 21;
 /// Number of blocks of each run that a merge reads at a time.
 const READ_AHEAD: usize = 16;
 
+/// Begins the rows of the search index. They sort after all terms, whose first byte is that of a length.
+pub(crate) const SEARCH: u8 = 0xff;
+
+/// Encodes a row of the search index. It counts only while its entity's stub names `segment`.
+pub(crate) fn encode_search_row(key: &[u8], segment: u64) -> Bytes {
+    [&[SEARCH][..], key, &[0], &segment.to_be_bytes()].concat().into()
+}
+
 /// A sorted run, as a head lists it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct IndexRun {
     rows: u64,
     /// The place of its directory, in hexadecimal.
-    directory: String,
+    pub(crate) directory: String,
 }
 
 /// A run that was written, with its segments.
@@ -66,7 +74,15 @@ fn split_entry(entry: &[u8]) -> (BlockPlace, &[u8]) {
 
 impl IndexRun {
     /// Returns an entry for each block.
-    pub(crate) async fn read_directory(&self, objects: &dyn ArchiveObjects) -> Result<BlockItems, Error> {
+    async fn read_directory(
+        &self,
+        objects: &dyn ArchiveObjects,
+        cache: &ArchiveCache,
+    ) -> Result<BlockItems, Error> {
+        cache.read_directory(&self.directory, self.fetch_directory(objects)).await
+    }
+
+    async fn fetch_directory(&self, objects: &dyn ArchiveObjects) -> Result<BlockItems, Error> {
         let malformed = || damage_error("the newest head", "names a malformed index");
         let place = hex::decode(&self.directory).ok().and_then(|place| Some(BlockPlace::read(&place)?.0));
         let entries = read_block(objects, place.ok_or_else(malformed)?).await?.first().and_then(split_items);
@@ -81,7 +97,7 @@ impl IndexRun {
         cache: &ArchiveCache,
         query: IndexQuery<'_>,
     ) -> Result<Vec<Bytes>, Error> {
-        let (directory, from) = (cache.read_directory(objects, self).await?, query.from.max(query.prefix));
+        let (directory, from) = (self.read_directory(objects, cache).await?, query.from.max(query.prefix));
         let (mut found, mut keys) = (Vec::<Bytes>::new(), 0);
         for entry in &directory[directory.partition_point(|entry| split_entry(entry).1 < from)..] {
             let rows = cache.read_rows(objects, split_entry(entry).0).await?;
@@ -179,11 +195,11 @@ pub(crate) async fn merge_runs(
 ) -> Result<WrittenRun, Error> {
     let (mut readers, mut writer) = (Vec::new(), IndexRunWriter::default());
     for run in runs {
-        let directory = cache.read_directory(objects, run).await?;
+        let directory = run.read_directory(objects, cache).await?;
         let unread = directory.iter().map(|entry| split_entry(entry).0).collect();
         readers.push(IndexRunReader { unread, rows: VecDeque::new() });
     }
-    cache.drop_directories(|run| runs.contains(run));
+    cache.drop_directories(|place| runs.iter().any(|run| run.directory == place));
     loop {
         for reader in &mut readers {
             if reader.rows.is_empty() && !reader.unread.is_empty() {

@@ -13,24 +13,16 @@ use syncline_model::entity::search::IndexEntry;
 use syncline_model::id::EntityId;
 
 use crate::ArchivedJournal;
-use crate::index::IndexQuery;
+use crate::index::{IndexQuery, SEARCH};
 use crate::mover::LeavingEntity;
 use crate::objects::damage_error;
 use crate::segment::name_segment;
-
-/// Begins the rows of the search index. They sort after all terms, whose first byte is that of a length.
-const SEARCH: u8 = 0xff;
 
 /// Maximum number of rows that are compared with the store at once.
 const ROWS_MAX: usize = 256;
 
 /// Maximum number of entities that are back in the store only to be indexed anew.
 const REINDEXED_MAX: usize = 1_000;
-
-/// Encodes a row of the search index. It counts only while its entity's stub names `segment`.
-pub(crate) fn encode_search_row(key: &[u8], segment: u64) -> Bytes {
-    [&[SEARCH][..], key, &[0], &segment.to_be_bytes()].concat().into()
-}
 
 fn count_failure(_: &Error) {
     telemetry::count_archive_failures("read", 1);
@@ -98,7 +90,7 @@ impl ArchivedJournal {
     async fn scan_index(&self, query: IndexQuery<'_>) -> Result<Vec<Vec<Bytes>>, Error> {
         let (objects, tip) = (self.objects()?, self.find_tip().await.inspect_err(count_failure)?);
         let runs = &tip.head.index;
-        self.blocks.drop_directories(|run| !runs.contains(run));
+        self.blocks.drop_directories(|place| runs.iter().all(|run| run.directory != place));
         let scans: Vec<_> = runs.iter().map(|run| run.scan(objects, &self.blocks, query)).collect();
         let mut rows = try_join_all(scans).await.inspect_err(count_failure)?.concat();
         rows.sort();

@@ -8,8 +8,7 @@ use syncline_journal::archive::{BlockPlace, EntityBundle, RestSummary};
 use syncline_model::id::{EntityId, Epoch, NodeId, ShardId};
 
 use crate::chain::{ChainAddition, NOTE};
-use crate::index::{choose_merge, merge_runs, write_run};
-use crate::lookup::encode_search_row;
+use crate::index::{choose_merge, encode_search_row, merge_runs, write_run};
 use crate::objects::{access_error, read_exact};
 use crate::segment::{SEGMENT_BYTES, write_segment};
 use crate::{ArchivedJournal, run_blocking};

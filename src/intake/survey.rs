@@ -6,22 +6,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use parking_lot::Mutex;
 use syncline_base::intake::IntakeQueue;
 use syncline_model::builtin::letter::XREF;
 use syncline_model::id::EntityId;
 use syncline_model::time::Timestamp;
-use tokio::time::{Instant, sleep};
 
 use crate::deps::{IntakeDeps, IntakeReader};
 use crate::payload;
-use crate::source::SourceIntake;
-
-/// The least pause between two surveys. It is also at least this many times as long as the last one took.
-const PAUSE: Duration = Duration::from_secs(1);
-const PAUSE_FACTOR: u32 = 9;
 
 /// The most requests and bytes of one read.
 const READ_REQUESTS: u64 = 1_024;
@@ -52,28 +45,22 @@ impl BacklogSurvey {
             time < targets.complete_before && targets.entities.get(entity).is_none_or(|first| time < *first)
         })
     }
-}
 
-/// Surveys the queues for which timers wait, while the store is full.
-pub(crate) async fn keep_surveying(
-    deps: &IntakeDeps,
-    sources: &BTreeMap<Arc<str>, Arc<SourceIntake>>,
-    reader: Arc<dyn IntakeReader>,
-) {
-    while deps.is_shared && !sources.is_empty() {
-        let began = Instant::now();
-        for source in sources.values() {
-            let asked_at = source.survey.asked_at.lock().take().filter(|_| deps.site.is_store_full());
-            let mut targets = None;
-            if let Some(now) = asked_at {
-                let spooled = source.spool.as_ref().and_then(|spool| spool.measure().oldest);
-                let until =
-                    spooled.into_iter().chain(deps.site.find_oldest_spooled()).fold(now, Timestamp::min);
-                targets = read_targets(deps, &reader, &source.queue, until).await;
-            }
-            *source.survey.targets.lock() = targets;
+    /// Surveys the queue if a timer has asked and the store is full. `spooled` is the arrival of the oldest request in this node's spool.
+    pub(crate) async fn renew(
+        &self,
+        deps: &IntakeDeps,
+        reader: &Arc<dyn IntakeReader>,
+        queue: &IntakeQueue,
+        spooled: Option<Timestamp>,
+    ) {
+        let asked_at = self.asked_at.lock().take().filter(|_| deps.site.is_store_full());
+        let mut targets = None;
+        if let Some(now) = asked_at {
+            let until = spooled.into_iter().chain(deps.site.find_oldest_spooled()).fold(now, Timestamp::min);
+            targets = read_targets(deps, reader, queue, until).await;
         }
-        sleep(PAUSE.max(began.elapsed() * PAUSE_FACTOR)).await;
+        *self.targets.lock() = targets;
     }
 }
 

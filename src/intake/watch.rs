@@ -127,12 +127,24 @@ impl Intake {
         self.sources.get(name)
     }
 
+    /// Surveys the queues for which timers wait, while the store is full. That takes at most a tenth of the time.
+    async fn keep_surveying(&self, reader: Arc<dyn IntakeReader>) {
+        while self.deps.is_shared && !self.sources.is_empty() {
+            let began = Instant::now();
+            for source in self.sources.values() {
+                let spooled = source.spool.as_ref().and_then(|spool| spool.measure().oldest);
+                source.survey.renew(&self.deps, &reader, &source.queue, spooled).await;
+            }
+            tokio::time::sleep(Duration::from_secs(1).max(began.elapsed() * 9)).await;
+        }
+    }
+
     /// Watches and drains the queues until it is dropped, which is safe at any moment.
     pub async fn run(self: Arc<Self>, reader: Arc<dyn IntakeReader>) {
         let replays: Vec<_> =
             self.list_spools().map(|(source, spool)| spool::keep_replaying(source, spool)).collect();
         let releasing = spool::keep_releasing_key(self.list_spools().map(|(_, spool)| spool).collect());
-        let surveying = crate::survey::keep_surveying(&self.deps, &self.sources, reader.clone());
+        let surveying = self.keep_surveying(reader.clone());
         futures::join!(
             self.keep_looking(reader),
             surveying,

@@ -19,6 +19,7 @@ mod direct_read;
 mod dispatcher;
 mod look_ahead;
 mod lost_time;
+mod party;
 mod ready;
 mod refill;
 mod scheduler;

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use syncline_model::time::Timestamp;
 
-use super::turns::{PARTIES_MAX, TurnParty};
+use super::party::TurnParty;
+use super::turns::PARTIES_MAX;
 
 /// Minimum time between two pages.
 const PAGE_PAUSE: Duration = Duration::from_millis(25);

@@ -11,7 +11,8 @@ use syncline_model::class::Latency;
 use syncline_model::time::Timestamp;
 
 use super::batch::{GatheredEffect, GatheringBatches, can_join};
-use super::turns::{TurnParty, TurnQueues};
+use super::party::TurnParty;
+use super::turns::{TurnQueues, YIELDS};
 use super::work::{EffectKey, PendingEffect};
 
 /// Maximum number of effects in memory that wait for their turn, per latency, and as many follow-ups. The rest waits in the store.
@@ -20,9 +21,6 @@ pub(super) const QUEUE_MAX: usize = 1024;
 /// The effects that a party may have in memory although others have filled it, and the most of one latency for which that holds.
 const PARTY_ROOM: usize = 64;
 const CROWDED_MAX: usize = QUEUE_MAX * 4;
-
-/// One start in this many goes to a less urgent queue, if it has any effects.
-pub(super) const YIELDS: u32 = 8;
 
 /// The effects of one latency.
 #[derive(Debug, Default)]

@@ -16,8 +16,8 @@ use syncline_model::value::Value;
 
 use super::batch::BatchGroup;
 use super::lost_time::{LostTimeCheck, describe_hold, find_check};
+use super::party::TurnParty;
 use super::shards::ShardView;
-use super::turns::TurnParty;
 use super::watch::{Sighting, WatchStage, WatchedWrite, is_withheld, plan_look};
 
 /// Identifies an effect in the whole store.

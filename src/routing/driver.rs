@@ -162,7 +162,7 @@ impl PlacementDriver {
                     "acknowledged records are lost; shards accept no messages until an admin accepts the loss, see `syncline cluster status`"
                 );
             }
-            (progress.seen, progress.suspect) = (self.holdings.seen_at(), suspect);
+            (progress.seen, progress.suspect) = (self.holdings.last_read(), suspect);
         });
     }
 

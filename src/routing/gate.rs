@@ -78,6 +78,10 @@ impl StoreGate {
 
     /// Charges a message of `bytes`. `has_begun` is true if its entity is known to exist.
     pub(super) async fn admit(&self, bytes: u64, has_begun: bool) -> Result<GateTicket<'_>, DeliverError> {
+        // A store on disk is never looked at.
+        if !self.is_active() {
+            return Ok(GateTicket { gate: self, bytes: 0 });
+        }
         let waiting = async {
             loop {
                 let looked = self.looked.notified();

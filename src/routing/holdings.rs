@@ -124,7 +124,7 @@ impl HoldingsReader {
     }
 
     /// Returns the start of the last read that got an answer for any shard.
-    pub(super) fn seen_at(&self) -> Option<Instant> {
+    pub(super) fn last_read(&self) -> Option<Instant> {
         self.seen_at
     }
 

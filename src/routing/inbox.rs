@@ -22,7 +22,10 @@ use super::Router;
 mod totals;
 
 #[doc(hidden)]
-pub use totals::{ExceptionTotals, read_totals};
+pub use totals::read_totals;
+
+#[doc(hidden)]
+pub use crate::totals::ExceptionTotals;
 
 /// Number of exceptions read from the store at once, and their size in bytes.
 const PAGE: usize = 5_000;

@@ -46,6 +46,7 @@ mod reserved;
 mod router;
 pub mod shards;
 mod table;
+mod totals;
 mod wire;
 
 use answers::PeerRequestHandler;

@@ -34,8 +34,8 @@ use super::DriverProgress;
 use super::acks::AckCounter;
 use super::counts::BoardSnapshot;
 use super::gate::{GateTicket, GateVerdict, StoreGate};
-use super::inbox::ExceptionTotals;
 use super::table::{ChangeSubscription, HolderTable};
+use super::totals::ExceptionTotals;
 use super::wire::{PeerDeliverError, PeerRequest, PeerResponse, TOTALS_SINCE};
 
 /// The longest time a message waits for its shard to get a holder. Longer than a planned move takes; a takeover takes as long as a lease, and senders retry

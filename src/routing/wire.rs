@@ -17,7 +17,7 @@ use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
 use syncline_base::deliver::{DeliverError, InFlightLimit, Priority, Reply};
 
-use super::inbox::ExceptionTotals;
+use super::totals::ExceptionTotals;
 
 /// The first version of the protocol that has [`PeerRequest::ExceptionTotals`].
 pub(super) const TOTALS_SINCE: u32 = 2;

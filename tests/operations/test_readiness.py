@@ -1,4 +1,4 @@
-"""Three nodes on a Redis Cluster with three primaries: readiness, status and metrics while a part of it, or all of it, is away."""
+"""Three nodes on a Redis Cluster of three primaries: readiness, status and metrics while a part of it, or all of it, is away."""
 
 import base64
 import os
@@ -168,14 +168,19 @@ class RedisCluster(unittest.TestCase):
 
     def lose_all(self, begin, end):
         """Checks that no node is ready, and that the metrics keep their last values and show their age."""
-        age, exceptions = 'syncline_gauges_age_seconds{kind="store"}', 'syncline_exceptions_open{process="quarantine",class="quarantine"}'
+        age, exceptions = (
+            'syncline_gauges_age_seconds{kind="store"}',
+            'syncline_exceptions_open{process="quarantine",class="quarantine"}',
+        )
         node = self.nodes[0]
         before = wait_until(lambda: (found := scrape(node))[age] < 1 and found, "fresh gauges")
         self.assertEqual(before[exceptions], UNREADABLE)
         begin()
         wait_until(lambda: not any(node.is_ready() for node in self.nodes), "all nodes to be unready")
         during = wait_until(lambda: (found := scrape(node))[age] > FAULT and found, "old gauges")
-        kept = [name for name in before if name.startswith(("syncline_process_instances{", "syncline_balance_messages", exceptions))]
+        kept = [
+            name for name in before if name.startswith(("syncline_process_instances{", "syncline_balance_messages", exceptions))
+        ]
         self.assertGreater(len(kept), 3)
         self.assertEqual([during[name] for name in kept], [before[name] for name in kept])
         self.assertEqual(during["syncline_lease_margin_seconds"], 0)
@@ -189,7 +194,9 @@ class RedisCluster(unittest.TestCase):
     def test_nodes_are_ready_while_any_primary_answers_and_their_metrics_outlast_all(self):
         for count in range(1, UNREADABLE + 1):
             self.send(self.nodes[0], None)
-            totals = [value for name, value in scrape(self.nodes[count % 3]).items() if name.startswith("syncline_exceptions_open")]
+            totals = [
+                value for name, value in scrape(self.nodes[count % 3]).items() if name.startswith("syncline_exceptions_open")
+            ]
             self.assertEqual(totals, [count], "each node counts the exceptions of all, at once")
         first, second, _ = everything = self.primaries
         faults = {
@@ -201,7 +208,9 @@ class RedisCluster(unittest.TestCase):
             "all hang": lambda: self.lose_all(
                 lambda: self.signal(everything, signal.SIGSTOP), lambda: self.signal(everything, signal.SIGCONT)
             ),
-            "all are killed": lambda: self.lose_all(lambda: [one.kill() for one in everything], lambda: [one.start() for one in everything]),
+            "all are killed": lambda: self.lose_all(
+                lambda: [one.kill() for one in everything], lambda: [one.start() for one in everything]
+            ),
         }
         for name, fault in faults.items():
             try:

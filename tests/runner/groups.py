@@ -197,8 +197,8 @@ GROUPS = {
             name: f"python3 -m unittest tests/operations/test_{name}.py"
             for name in ("statement", "migration", "skus", "switches", "write_counts", "backup", "full_redis")
         }
-        | {"resting": "python3 -m unittest tests.operations.test_operations.Resting"},
-        for_each_seed="python3 -m unittest tests.operations.test_operations.Operations",
+        | {"resting": "python3 -m unittest tests/operations/test_operations.py -k .Resting."},
+        for_each_seed="python3 -m unittest tests/operations/test_operations.py -k .Operations.",
     ),
     "year": Group(
         "a shop's first 70 days on three nodes, with a moved date",

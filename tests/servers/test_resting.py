@@ -55,7 +55,9 @@ def test_a_close_a_deployment_and_a_migration_see_resting_records_or_fail(folder
         event = {"specversion": "1.0", "id": "1", "source": "shop", "type": "order.placed", "data": {"total": "2.50 EUR"}}
         events = [event | {"subject": f"order/{n}"} for n in range(ORDERS)]
         node.post("/v1/events", events, {"content-type": "application/cloudevents-batch+json"})
-        node.wait_for(lambda: node.metric("syncline_archive_entities_total", outcome="archived", process="order") == ORDERS, "rest")
+        node.wait_for(
+            lambda: node.metric("syncline_archive_entities_total", outcome="archived", process="order") == ORDERS, "rest"
+        )
 
         def check_deployment(erp: object, check: bool = True) -> Any:
             new = kit.write_integration(folder / "new", files | {"connectors/erp.yaml": erp} | upgrade)
@@ -66,7 +68,9 @@ def test_a_close_a_deployment_and_a_migration_see_resting_records_or_fail(folder
             return [effect["running"], effect["stranded"], effect["replayed"]]
 
         # Only the resting orders still need the amount's old name.
-        upgrade = {"processes/order.v1.yaml": ORDER.replace("version: 1", "version: 2").replace("{amount:", "{sum: order.total, amount:")}
+        upgrade = {
+            "processes/order.v1.yaml": ORDER.replace("version: 1", "version: 2").replace("{amount:", "{sum: order.total, amount:")
+        }
         renamed = json.loads(json.dumps(ERP).replace("input.amount", "input.sum"))
         assert count_stranded(ERP | {"timeout": "9s"}) == [ORDERS, 0, ORDERS]
         assert count_stranded(renamed) == [ORDERS, ORDERS, ORDERS]
@@ -78,7 +82,9 @@ def test_a_close_a_deployment_and_a_migration_see_resting_records_or_fail(folder
         kit.write_integration(folder, newer)
         report = json.loads(node.start().cli("migrate", "order.1-2", "--apply", "--reason", "test", "--json").stdout)
         assert report["moved"] == {"paid → paid": ORDERS}
-        node.wait_for(lambda: node.metric("syncline_archive_entities_total", outcome="archived", process="order") == ORDERS, "rest")
+        node.wait_for(
+            lambda: node.metric("syncline_archive_entities_total", outcome="archived", process="order") == ORDERS, "rest"
+        )
 
     files |= newer
     upgrade = {"processes/order.yaml": newer["processes/order.yaml"].replace("version: 2", "version: 3")}

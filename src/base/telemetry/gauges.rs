@@ -243,19 +243,7 @@ impl GaugeSnapshot {
         for (name, waiting) in &self.queues {
             put(SOURCE_WAITING, &[name], to_float(*waiting));
         }
-        for source in &self.unread_intakes {
-            for metric in [INTAKE_REQUESTS, INTAKE_BYTES, INTAKE_OLDEST, INTAKE_DRAIN] {
-                put(metric, &[source], f64::NAN);
-            }
-        }
-        for (source, intake) in &self.intakes {
-            put(INTAKE_REQUESTS, &[source], to_float(intake.requests));
-            put(INTAKE_BYTES, &[source], to_float(intake.bytes));
-            put(INTAKE_LIMIT, &[source], to_float(intake.bytes_max));
-            put(INTAKE_OLDEST, &[source], intake.oldest.as_secs_f64());
-            // Not infinity: `max` over the nodes skips a NaN, so a node that has just started does not hide the others' estimate.
-            put(INTAKE_DRAIN, &[source], intake.drain_in.map_or(f64::NAN, |time| time.as_secs_f64()));
-        }
+        self.put_intakes(&mut put);
         if let Some(cluster) = &self.cluster {
             for (metric, count) in cluster.list_gauges() {
                 put(metric, &[], to_float(count));
@@ -278,6 +266,22 @@ impl GaugeSnapshot {
         put(CONFIG, &[&self.config_hash], 1.0);
         put(BUILD, &[env!("CARGO_PKG_VERSION")], 1.0);
         gauges
+    }
+
+    fn put_intakes(&self, mut put: impl FnMut(Metric, &[&str], f64)) {
+        for source in &self.unread_intakes {
+            for metric in [INTAKE_REQUESTS, INTAKE_BYTES, INTAKE_OLDEST, INTAKE_DRAIN] {
+                put(metric, &[source], f64::NAN);
+            }
+        }
+        for (source, intake) in &self.intakes {
+            put(INTAKE_REQUESTS, &[source], to_float(intake.requests));
+            put(INTAKE_BYTES, &[source], to_float(intake.bytes));
+            put(INTAKE_LIMIT, &[source], to_float(intake.bytes_max));
+            put(INTAKE_OLDEST, &[source], intake.oldest.as_secs_f64());
+            // Not infinity: `max` over the nodes skips a NaN, so a node that has just started does not hide the others' estimate.
+            put(INTAKE_DRAIN, &[source], intake.drain_in.map_or(f64::NAN, |time| time.as_secs_f64()));
+        }
     }
 
     /// Copies the totals that gossip and transport count themselves into their metrics.

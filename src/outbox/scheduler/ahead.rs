@@ -7,7 +7,7 @@ use syncline_model::time::Timestamp;
 use super::{
     DuePage, NoAnswer, PAGE, Scheduler, SchedulerContext, StoreRead, WorkerAction, has_room, limit_known,
 };
-use crate::turns::TurnParty;
+use crate::party::TurnParty;
 use crate::work::PendingEffect;
 
 impl Scheduler {

@@ -10,8 +10,8 @@ use syncline_model::time::Timestamp;
 
 use super::{DuePage, EffectStage, NoAnswer, Scheduler, SchedulerContext};
 use crate::daily::DayNotes;
+use crate::party::TurnParty;
 use crate::ready::QUEUE_MAX;
-use crate::turns::TurnParty;
 use crate::work::{CallKind, EffectKey, PendingEffect, StepReport, StepResult, Throttle, must_precede};
 
 /// The number of waiting effects of one sender from which one read serves all its letters.

@@ -1,40 +1,15 @@
 //! Counts the open exceptions of the whole store, for the metrics. Each node counts its own shards from memory, and counts a shard again
 //! only after it has changed.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-use syncline_actors::decision::ExceptionClass;
 use syncline_actors::id::ShardId;
-use syncline_actors::outbox::ExceptionRow;
-use syncline_actors::time::Timestamp;
 use syncline_host::Host;
 use syncline_journal::{Error, SharedJournal};
 
 use super::{ExceptionCache, ShardContent, ShardCopy, read_rows};
 use crate::Router;
-
-/// The number of open exceptions, and the time at which the oldest was opened, by process and class.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct ExceptionTotals(pub BTreeMap<(Arc<str>, ExceptionClass), (u64, Timestamp)>);
-
-impl ExceptionTotals {
-    fn add(&mut self, key: (Arc<str>, ExceptionClass), (count, oldest): (u64, Timestamp)) {
-        let total = self.0.entry(key).or_insert((0, oldest));
-        *total = (total.0 + count, total.1.min(oldest));
-    }
-
-    fn add_row(&mut self, row: &ExceptionRow) {
-        self.add((row.entity.kind_arc().clone(), row.class()), (1, row.opened_at));
-    }
-
-    fn merge(&mut self, other: &Self) {
-        for (key, total) in &other.0 {
-            self.add(key.clone(), *total);
-        }
-    }
-}
+use crate::totals::ExceptionTotals;
 
 impl ExceptionCache {
     /// Returns those of `shards` that are in memory, and their totals.

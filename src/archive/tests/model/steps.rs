@@ -109,7 +109,9 @@ impl ModelWorld<'_> {
     async fn build(&self, entity: &EntityId, message: &str, changes: Vec<Change>) -> StepResult<Append> {
         let (History { state, hash, .. }, now) = (self.load(entity).await?, self.read_second());
         let mut after = state.clone();
-        changes.iter().for_each(|change| syncline_model::entity::apply(&mut after, change, 0, at(now)));
+        for change in &changes {
+            syncline_model::entity::apply(&mut after, change, 0, at(now));
+        }
         let chain =
             Chain { entity: entity.clone(), epoch: Epoch(1), seq: state.seq, hash, status: after.status };
         let dedup = vec![key("source:crm", message, Some(now + 48 * HOUR))];

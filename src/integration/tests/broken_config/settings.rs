@@ -90,7 +90,8 @@ fn every_mistake_in_the_settings_is_reported_at_its_line(corpus: Corpus) {
 /// Values that may be intentional: no retention of ended instances, an immediate stop, another kind of Redis,
 /// a node without shards, no wait for a load balancer, no warm-up, no tokens, no minimum body rate, a collector without TLS,
 /// traces only at a sender's request, no signed heads, those directly in the data directory, or a second admin for erasures.
-const MEANT: [&str; 14] = [
+const MEANT: [&str; 15] = [
+    "work_reserve = \"0 B\"",
     "second_person = true",
     "heads_every = \"0s\"",
     "heads_dir = \"\"",
