@@ -5,7 +5,7 @@ Each part saves its results when it ends, and the page is written from all that 
 The part headline takes about five minutes, and needs only the program. It publishes medians, as do intake, hot, cluster and the
 spikes. The part takeover fails if a takeover takes 10 s or more, or a live node refuses a webhook.
 
-  PARTS='headline orders floor few million effects redis upkeep backlog intake hot cluster takeover overload
+  PARTS='headline orders floor beside few million effects redis upkeep backlog intake hot cluster takeover overload
          spike spike_redis spike_cluster spike_restate restate soak'
                              `none` only writes the page; upkeep and the spikes take their rate from the results of few
   RUNS=3                     runs of each part that publishes medians
@@ -240,6 +240,28 @@ def measure_floor(place):
     floor = start_floor(place)
     measure([floor], 1)
     return {"highest": measure([floor], SHORT), "slow": measure([floor], SHORT, rate=2000)}
+
+
+def measure_beside(_: Place) -> dict[str, object]:
+    """An endpoint that only stores, a node on the embedded store, and a node on Redis take turns."""
+    runs = []
+    for _ in range(RUNS):
+        run = {}
+        with Place() as place:
+            port = find_port()
+            storing = Server(place, port, [FLOOR, f"127.0.0.1:{port}", place.folder / "messages"], ready_path="/sunk").wait_until_ready()
+            measure([storing], 1, source="store")
+            run["storing"] = measure([storing], SHORT, source="store")
+        for store in ("embedded", "redis"):
+            os.sync()
+            with Place() as place:
+                node = Node(place, SYNCLINE, Redis(place).settings if store == "redis" else ()).wait_until_ready()
+                warm_up(node) if store == "embedded" else measure([node], min(3, WARM_UP))
+                run[store] = measure([node], SHORT)
+                run[f"{store}_half"] = measure([node], SHORT, rate=run[store]["rate"] / 2)
+                node.check_applied()
+        runs.append(run)
+    return {"seconds": SHORT, "runs": runs}
 
 
 def measure_few(place):
@@ -509,7 +531,7 @@ def measure_spike(on, _):
 
 def measure_soak(_):
     """The script measures the highest rate itself: its node also takes snapshots and deletes records, so it is slower than that of `few`."""
-    return run_script("soak", SOAK)
+    return run_script("soak", SOAK, ON="cluster")
 
 
 def measure_peer(servers, path, seconds, rate=None):
@@ -544,6 +566,7 @@ PARTS = {
     "headline": measure_headline,
     "orders": measure_orders,
     "floor": measure_floor,
+    "beside": measure_beside,
     "few": measure_few,
     "million": measure_million,
     "effects": measure_effects,
@@ -623,6 +646,9 @@ def render_ratios(results):
     def add_ratio(title, runs, one, other, key):
         add_row(title, [run[one][key] / run[other][key] for run in runs], "x")
 
+    if part := results["beside"]:
+        add_ratio("CPU a message, against an endpoint that only stores it", part["runs"], "embedded", "storing", "cpu_us")
+        add_ratio("p99 at half of the highest rate: Redis against the embedded store", part["runs"], "redis_half", "embedded_half", "p99")
     if part := results["intake"]:
         for store, name in {"embedded": "embedded", "redis": "on Redis"}.items():
             add_ratio(f"CPU to accept into the intake, against the bare endpoint; {name}", part[store], "accept", "floor", "cpu_us")

@@ -40,6 +40,28 @@ class Redis:
         return {"sent": sent.total() / seconds, "inside": (len(commands) - sent.total()) / seconds, "by_name": by_name}
 
 
+class ClusterView:
+    """Measures the nodes of a cluster together, with the methods of one node."""
+
+    def __init__(self, nodes: Sequence[Any], redis: Redis) -> None:
+        self.nodes, self.redis, self.data = nodes, redis, redis.server.place.folder
+
+    def read_cpu(self) -> float:
+        return float(sum(node.read_cpu() for node in self.nodes))
+
+    def read_memory(self, name: str) -> int:
+        return int(sum(node.read_memory(name) for node in self.nodes))
+
+    def read_metric(self, name: str, label: str = "") -> float:
+        return float(sum(node.read_metric(name, label) for node in self.nodes))
+
+    def measure_store(self) -> int:
+        return int(self.redis.server.read_memory("VmRSS"))
+
+    def list_exceptions(self) -> list[Any]:
+        return list(self.nodes[0].list_exceptions())
+
+
 def count_shards(nodes: Sequence[Any]) -> list[float]:
     return [node.read_metric("syncline_shards_owned") for node in nodes]
 

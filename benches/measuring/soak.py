@@ -3,6 +3,8 @@
 The store grows: with the default retention by about 500 bytes a message, which is 20 GB in two hours at 6,000 a second. So the node keeps only
 the last RECORDS records of each entity. It still remembers every message id, as senders may retry for days. The run ends early and
 fails when the disk that holds target/ has less than FREE_MIN left. The store is deleted at the end.
+  ON=embedded              `cluster`: three nodes on Redis, and a source with an intake. Message ids then expire after two minutes,
+                           because Redis would grow with them. Memory and CPU are those of all nodes, and the store is Redis' memory
   DURATION=2h              of the whole run
   WARM_UP=30m              its first part, which counts for neither slope nor latency; a quarter of DURATION by default
   RATE=N                   messages per second to send; by default half of the highest rate, which is measured first
@@ -25,8 +27,9 @@ import sys
 import time
 from typing import Any
 
+from .cluster import ClusterView, Redis, start_cluster
 from .flush_probe import FlushProbe
-from .harness import (BLUE, GREY, MIB, ORANGE, TOO_SHORT, Curve, Lab, Load, Panel, Row, format_latency, format_ms, list_p99, parse_seconds,
+from .harness import (BLUE, GREY, MIB, ORANGE, TOO_SHORT, Curve, Lab, Load, Panel, Place, Row, add_source, format_latency, format_ms, list_p99, parse_seconds,
                      print_table, read_setting, read_ticks, run_main, say, write_picture)
 
 DURATION = parse_seconds(read_setting("DURATION", "2h"))
@@ -34,6 +37,7 @@ WARM_UP = parse_seconds(read_setting("WARM_UP", str(DURATION // 4)))
 PROBE = parse_seconds(read_setting("PROBE", "60s"))
 ENTITIES, RECORDS = int(read_setting("ENTITIES", 10000)), int(read_setting("RECORDS", 64))
 GIB = 1 << 30
+IS_CLUSTER = read_setting("ON") == "cluster"
 FREE_MIN = float(read_setting("FREE_MIN", 3)) * GIB
 SLOPE_MAX = 1  # percent an hour
 JUDGED_FROM = 1800  # seconds after the warm-up; in less time, the noise of RSS is larger than the goal
@@ -43,15 +47,30 @@ BLOCKS = 15  # the line is fitted to this many means, because neighbouring sampl
 Sample = collections.namedtuple("Sample", "at rss store cpu stolen ticks")
 
 
+def start(lab: Lab, place: Place, has_intake: bool) -> tuple[Any, list[Any]]:
+    """Returns the servers to load, after one object that measures them together."""
+    if not IS_CLUSTER:
+        node = lab.start_node(f"retention.records={RECORDS}")
+        place.callback(lambda: (node.close(), shutil.rmtree(node.data)))
+        return node, [node]
+    add_source(lab.config, "load", has_intake=has_intake)
+    with (lab.config / "sources/load.yaml").open("a") as source:
+        source.write("\nretry_span: 2m\nretention: 2m\n")
+    redis = Redis(place)
+    settings = ["log.level=warn", "cluster.linger=1ms", f"retention.records={RECORDS}", *read_setting("SET", "").split()]
+    nodes = start_cluster(redis, lab.program, lab.config, settings)
+    return ClusterView(nodes, redis), nodes
+
+
 def measure_highest_rate(lab):
     say(f"measuring the highest sustained rate for {PROBE + PROBE // 2} s")
-    node = lab.start_node(f"retention.records={RECORDS}")
-    report = Load(lab.program, node, "probe", "load", "--closed", "--connections", 256, "--entities", ENTITIES,
-                  "--cpu-of", node.process.pid, "--warm-up", f"{PROBE // 2}s", "--duration", f"{PROBE}s").read_report()
-    if not report["acked"]:
-        node.fail("accepted nothing")
-    node.kill()
-    shutil.rmtree(node.data)
+    with Place() as place:
+        # An intake accepts more than the nodes process, so that rate could not be sustained.
+        _, nodes = start(lab, place, has_intake=False)
+        report = Load(lab.program, nodes, "probe", "load", "--closed", "--connections", 256, "--entities", ENTITIES,
+                      "--warm-up", f"{PROBE // 2}s", "--duration", f"{PROBE}s").read_report()
+        if not report["acked"]:
+            nodes[0].fail("accepted nothing")
     return report["acked"] / report["elapsed_s"]
 
 
@@ -158,8 +177,8 @@ def draw(out, title, samples, series):
         return [choose(by_second) / 1000 if by_second else None for by_second in latencies]
 
     panels = [
-        Panel("Memory of the node (RSS), MiB", [Curve("", BLUE, "line", [one.rss / MIB for one in means])]),
-        Panel("Store on disk, GiB", [Curve("", ORANGE, "line", [one.store / GIB for one in means])]),
+        Panel(f"Memory of the {'three nodes' if IS_CLUSTER else 'node'} (RSS), MiB", [Curve("", BLUE, "line", [one.rss / MIB for one in means])]),
+        Panel("Memory of Redis, GiB" if IS_CLUSTER else "Store on disk, GiB", [Curve("", ORANGE, "line", [one.store / GIB for one in means])]),
         Panel("p99 of a second, ms", [Curve("median", BLUE, "line", pick(statistics.median)), Curve("worst", GREY, "line", pick(max))], is_log=True),
         Panel("Share of all cores, %", [
             Curve("node", BLUE, "line", [100 * compute_cores(block) / os.cpu_count() for block in blocks]),
@@ -177,11 +196,11 @@ def main():
         if not rate:
             highest = measure_highest_rate(lab)
             rows, rate = [Row(f"highest rate, sustained for {PROBE} s", f"{highest:,.0f}/s")], round(highest / 2)
-        title = f"{rate:,}/s for {DURATION / 60:.3g} min, {ENTITIES:,} entities"
+        title = f"{rate:,}/s for {DURATION / 60:.3g} min, {ENTITIES:,} entities" + (", three nodes on Redis" if IS_CLUSTER else "")
         say(f"{title}; the store may take up to {rate * DURATION * 500 / GIB:.1f} GiB, "
             f"and {shutil.disk_usage(lab.folder).free / GIB:.1f} GiB are free")
-        node = lab.start_node(f"retention.records={RECORDS}")
-        generator = Load(lab.program, node, "soak", "load", "--rate", rate, "--entities", ENTITIES, "--series",
+        node, nodes = start(lab, lab, has_intake=True)
+        generator = Load(lab.program, nodes, "soak", "load", "--rate", rate, "--entities", ENTITIES, "--series",
                          "--warm-up", f"{WARM_UP}s", "--duration", f"{DURATION - WARM_UP}s")
         with FlushProbe(lab.folder) as probe:
             samples, had_room = take_samples(node, generator)

@@ -34,7 +34,8 @@ def describe_command(site: Site, command: str) -> Facts:
         repeats = ["repeats"] if re.match(r"\S+\.\.\.", text) else []
         facts[f"argument {position}"] = ["optional"] * (bracket == "[") + repeats + list_annotations(text)
     facts["required arguments"] = [name for name, values in facts.items() if "argument " in name and "optional" not in values]
-    for head, text in split_entries(r"^ {2,6}((?:-\w, )?--[\w-]+)", sections.get("Options", "")):
+    options = "".join(text for heading, text in sections.items() if heading != "Examples" and re.match(r" +-", text))
+    for head, text in split_entries(r"^ {2,6}((?:-\w, )?--[\w-]+)", options):
         *short, name = head.split(", ")
         facts[name] = [*short, "takes a value" if text.startswith(" <") else "stands alone", *list_annotations(text)]
     return facts

@@ -9,11 +9,14 @@
 //!
 //! It also serves a sink for effects: `POST /sink` counts one, and `GET /sunk` returns the count.
 //!
+//! With a file as the second argument, `POST /hooks/store` also appends each message to it, and answers after a flush that it shares
+//! with the other waiting messages. That is the least that any durable endpoint does.
+//!
 //! It prints its address when it is ready. Without an argument the system chooses the port.
 
 use std::io::Write as _;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, mpsc};
 use std::time::SystemTime;
 
 use anyhow::Context as _;
@@ -30,6 +33,7 @@ use hyper_util::service::TowerToHyperService;
 use sha2::Sha256;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::oneshot;
 
 /// Effects that reached the sink.
 static SUNK: AtomicU64 = AtomicU64::new(0);
@@ -49,10 +53,17 @@ async fn main() -> anyhow::Result<()> {
     let listener =
         TcpListener::bind(&address).await.with_context(|| format!("cannot listen on {address}"))?;
     writeln!(std::io::stdout(), "listening on http://{}", listener.local_addr()?)?;
-    let router = Router::new()
+    let mut router = Router::new()
         .route("/hooks/load", post(hook))
         .route("/sink", post(sink))
         .route("/sunk", get(async || SUNK.load(Ordering::Relaxed).to_string()));
+    if let Some(path) = std::env::args().nth(2) {
+        let file = std::fs::File::create(&path).with_context(|| format!("cannot create {path}"))?;
+        let (queue, waiting) = mpsc::channel();
+        std::thread::spawn(move || write_groups(file, &waiting));
+        let handler = move |mac, headers, body| store(queue.clone(), mac, headers, body);
+        router = router.route("/hooks/store", post(handler));
+    }
     let mut told_to_end = signal(SignalKind::terminate())?;
     tokio::select! {
         served = serve(listener, router.with_state(Arc::new(mac))) => served,
@@ -73,6 +84,35 @@ async fn serve(listener: TcpListener, app: Router) -> anyhow::Result<()> {
                 .serve_connection(TokioIo::new(stream), service),
         );
     }
+}
+
+/// A message, and the channel that tells when it is durable.
+type Waiting = (Bytes, oneshot::Sender<()>);
+
+/// Appends all waiting messages with one flush, again and again.
+fn write_groups(mut file: std::fs::File, waiting: &mpsc::Receiver<Waiting>) -> std::io::Result<()> {
+    while let Ok(first) = waiting.recv() {
+        let (bodies, replies): (Vec<_>, Vec<_>) = std::iter::once(first).chain(waiting.try_iter()).unzip();
+        file.write_all(&bodies.concat())?;
+        file.sync_data()?;
+        for reply in replies {
+            let _sender_may_be_gone = reply.send(());
+        }
+    }
+    Ok(())
+}
+
+async fn store(
+    queue: mpsc::Sender<Waiting>,
+    mac: State<Arc<Hmac<Sha256>>>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> StatusCode {
+    let (status, (reply, durable)) = (hook(mac, headers, body.clone()).await, oneshot::channel());
+    if status == StatusCode::OK && (queue.send((body, reply)).is_err() || durable.await.is_err()) {
+        return StatusCode::SERVICE_UNAVAILABLE;
+    }
+    status
 }
 
 async fn sink(_: Bytes) {
