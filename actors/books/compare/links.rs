@@ -181,14 +181,12 @@ impl<'f> EntryLinks<'f> {
                 if owner.is_none() && kind == EntryKind::CreditNote {
                     let sales =
                         refunded.get(&-entry.sum(AccountKind::Receivable)).into_iter().flatten().copied();
-                    let by_customer = || {
-                        take_only(
-                            sales.filter(|sale| facts.sales[*sale].customer.is_same(&entry.labels.customer)),
-                        )
-                    };
-                    owner = by_customer()
+                    let mut sales =
+                        sales.filter(|sale| facts.sales[*sale].customer.is_same(&entry.labels.customer));
+                    owner = take_only(sales.clone())
                         .map(DebtOwner::Sale)
-                        .or_else(|| self.find_settled(entry, places, groups));
+                        .or_else(|| self.find_settled(entry, places, groups))
+                        .or_else(|| sales.find(|sale| self.lacks_note(*sale, entry)).map(DebtOwner::Sale));
                 }
                 // Whatever else corrects a summary has no source.
                 let owner = owner.filter(|owner| *owner != DebtOwner::Summary);
@@ -209,6 +207,16 @@ impl<'f> EntryLinks<'f> {
             let uncounted = form.rsplit_once("-c").filter(|(_, mark)| u64::from_str_radix(mark, 16).is_ok());
             self.sales_by_invoice.get(uncounted.map_or(&*form, |(number, _)| number)).copied()
         })
+    }
+
+    /// Returns true if a sale's invoice was not read, and it has a refund of the note's day and amount that no other note has taken.
+    fn lacks_note(&self, sale: usize, note: &BookedEntry) -> bool {
+        let (facts, wanted) = (self.inputs.facts, (note.day, -note.sum(AccountKind::Receivable)));
+        let mut documents = self.documents[sale].iter().map(|place| &facts.entries[*place]);
+        let notes = documents.clone().filter(|one| (one.day, -one.sum(AccountKind::Receivable)) == wanted);
+        let refunds =
+            facts.sales[sale].credits.iter().filter(|one| (one.time.day, one.amount.total.amount) == wanted);
+        notes.count() < refunds.count() && documents.all(|one| one.kind != EntryKind::Invoice)
     }
 
     /// Returns the one owner of the documents that a credit note is applied to.

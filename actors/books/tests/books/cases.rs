@@ -168,6 +168,22 @@ fn a_credit_note_may_name_its_invoice_and_a_refunded_order_needs_both() {
 }
 
 #[test]
+fn equal_refunds_of_a_regular_buyers_old_orders_get_the_credit_notes_of_their_days() {
+    let refunded = |number, day| {
+        with(
+            order(number, "2025-01-10", 10_000),
+            &json!({"credits": [{"id": "1", "at": day, "amount": euros(11_900)}]}),
+        )
+    };
+    let sales = [refunded("7", "2026-10-05"), refunded("8", DAY), refunded("9", DAY)];
+    let notes = [("CN-1", "2026-10-05"), ("CN-2", DAY), ("CN-3", DAY), ("CN-4", DAY)]
+        .map(|(number, day)| invoice(number, "", day, -10_000));
+    assert_eq!(Company::new(&sales, &notes[..3]).list_findings(), NONE);
+    assert_eq!(Company::new(&sales, &notes[..2]).list_findings(), ["open missing 119.00: 9"]);
+    assert_eq!(Company::new(&sales, &notes).list_findings(), ["open no_source 119.00: CN-4"]);
+}
+
+#[test]
 fn a_deal_without_tax_is_compared_by_its_net_amount() {
     let deal =
         with(order("7", DAY, 10_000), &json!({"total": euros(10_000), "untaxed": true, "taxes": null}));
