@@ -30,11 +30,6 @@ impl QueueSight {
         }
     }
 
-    /// Returns true if the store has answered no look lately.
-    pub(crate) fn is_stale(&self, now: Instant) -> bool {
-        self.last_look.is_none_or(|(began, _)| now > began + ORDERED_AFTER)
-    }
-
     /// Returns true if nothing waits that must go before a request that `arrived` then.
     pub(crate) fn is_clear_for(&self, arrived: Instant) -> bool {
         self.drained_until.is_some_and(|until| arrived < until + ORDERED_AFTER)

@@ -170,12 +170,9 @@ impl SourceIntake {
         self.spool.as_ref().is_some_and(SourceSpool::is_usable)
     }
 
-    /// Returns true if a batch must not be offered to the store: earlier ones wait in the spool, or the store had no room when it went away.
+    /// Returns true if a batch must not be offered to the store: earlier ones wait in the spool, or the store has no room.
     fn must_spool(&self) -> bool {
-        self.spool.as_ref().is_some_and(|spool| {
-            spool.has_waiting()
-                || (spool.is_on() && !self.has_room() && self.sight.lock().is_stale(Instant::now()))
-        })
+        self.spool.as_ref().is_some_and(|spool| spool.has_waiting() || (spool.is_on() && !self.has_room()))
     }
 
     /// Returns true if the backlog is known to have no request for `entity` that arrived by `time`. That is found out only while the store

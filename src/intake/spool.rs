@@ -1,4 +1,4 @@
-//! The spool: keeps a source's batches on this node's disk while the store is away.
+//! The spool: keeps a source's batches on this node's disk while the store is away or full.
 //!
 //! A batch *waits* until it is replayed into the queue, and all later ones wait behind it. It is deleted once the queue has been drained
 //! past it and no failover can lose it. A restart replays all batches that are left, and the entities recognize the duplicates.
@@ -201,7 +201,7 @@ impl SourceSpool {
         use_disk(&file.path, move |path| disk::write_whole(path, &encoded)).await?;
         let mut content = self.content.lock();
         if content.waiting.is_empty() {
-            tracing::warn!(source = %self.source, "the store does not answer; requests go to the spool");
+            tracing::warn!(source = %self.source, "the store is away or full; requests go to the spool");
         }
         content.bytes += file.bytes;
         content.waiting.push_back(Arc::new(file));

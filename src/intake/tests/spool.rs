@@ -122,6 +122,18 @@ async fn a_store_that_had_no_room_when_it_went_away_gets_its_requests_later() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn requests_go_to_the_spool_while_the_store_has_no_room() {
+    let (site, node) = SpoolSite::begin_outage(None).await;
+    node.scene().is_store_full = true;
+    node.settle().await;
+    node.queue("a1 a2").await;
+    assert_eq!(site.list_files().len(), 2);
+    node.scene().is_store_full = false;
+    node.queue("a3").await;
+    assert_eq!(node.settle().await, "a1 a2 a3");
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_restart_replays_the_spool_forgets_a_torn_write_and_reports_damage() {
     let (site, node) = SpoolSite::begin_outage(REFUSES).await;
     node.queue("a1 a2 a3 a4").await;
