@@ -177,6 +177,15 @@ impl ArchivedJournal {
         })
     }
 
+    /// Like [`Self::read_status`], for a person who waits.
+    ///
+    /// # Errors
+    /// Also if the archive is slow to answer.
+    #[doc(hidden)]
+    pub async fn probe_status(&self) -> Result<String, Error> {
+        crate::objects::limit_wait(0, self.read_status()).await
+    }
+
     /// Returns the signing key, if the node trusts the signer of `last`. A head that a stray key has signed could never be taken back.
     async fn load_key_after(&self, last: &ArchiveHead) -> Result<AuditKey, Error> {
         let load_key = self.deps()?.load_key.clone();

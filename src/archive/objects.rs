@@ -23,6 +23,10 @@ pub(crate) const UNUSABLE: &str = "the archive cannot be used";
 /// Time limit for a call of a folder, which may be on a network.
 const FOLDER_TIMEOUT: Duration = Duration::from_mins(1);
 
+/// The time for which a message or a person waits for a small read. It is below the limits of a request and of a hand-over, so that those
+/// name the archive or end in time.
+const READ_PATIENCE: Duration = Duration::from_secs(5);
+
 /// Limits the threads that wait for a folder which does not answer.
 static FOLDER_THREADS: Semaphore = Semaphore::const_new(16);
 
@@ -96,6 +100,16 @@ impl ArchiveObjects for ArchiveFolder {
         })
         .await
     }
+}
+
+/// Waits for a read of about `bytes`, with a further second for each MiB.
+pub(crate) async fn limit_wait<T>(
+    bytes: u64,
+    read: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    let limit = READ_PATIENCE + Duration::from_secs(bytes >> 20);
+    let silent = |_elapsed| access_error(format!("it has not answered in {} s", limit.as_secs()));
+    tokio::time::timeout(limit, read).await.map_err(silent)?
 }
 
 /// Reads a range that must exist.

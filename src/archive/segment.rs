@@ -12,7 +12,7 @@ use syncline_journal::Error;
 use syncline_journal::archive::{BlockPlace, push_item, split_items};
 use syncline_model::record::Hash;
 
-use crate::objects::{ArchiveObjects, access_error, damage_error, read_exact};
+use crate::objects::{ArchiveObjects, access_error, damage_error, limit_wait, read_exact};
 use crate::run_blocking;
 
 /// The size of the items from which a block is full, in bytes.
@@ -131,6 +131,7 @@ pub(crate) async fn read_blocks(
     places.iter().map(|place| unpack(*place, cut(place).unwrap_or_default())).collect()
 }
 
+/// Reads a block for which somebody waits.
 pub(crate) async fn read_block(objects: &dyn ArchiveObjects, place: BlockPlace) -> Result<BlockItems, Error> {
-    Ok(read_blocks(objects, &[place]).await?.remove(0))
+    Ok(limit_wait(place.length.into(), read_blocks(objects, &[place])).await?.remove(0))
 }

@@ -266,7 +266,7 @@ impl Maintenance {
     pub async fn status(&self) -> Result<api::StoreInfo, Error> {
         let notes = self.journal.notes().await?;
         let archive = match self.archive.get() {
-            Some(archive) => Some(Box::pin(archive.read_status()).await),
+            Some(archive) => Some(Box::pin(archive.probe_status()).await),
             None => None,
         };
         let salvaged =

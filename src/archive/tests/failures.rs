@@ -59,6 +59,24 @@ async fn nothing_leaves_for_a_storage_that_does_not_keep_it() {
 }
 
 #[tokio::test]
+async fn a_read_from_an_archive_that_hangs_ends_and_names_it() {
+    let (_place, site) = open_site().await;
+    let chain = site.add("order/1").await;
+    site.archive().await.unwrap();
+    *site.objects.fault.lock() = Some(ObjectFault::Hangs);
+    let (journal, archived) = (site.open(), site.open_as("n1"));
+    tokio::time::pause();
+    let reads =
+        async { [journal.load(&chain.entity).await.map(drop), archived.probe_status().await.map(drop)] };
+    for read in tokio::time::timeout(Duration::from_mins(1), reads).await.unwrap() {
+        assert!(read.unwrap_err().to_string().contains("the archive cannot be used: it has not answered"));
+    }
+    tokio::time::resume();
+    *site.objects.fault.lock() = None;
+    journal.load(&chain.entity).await.unwrap();
+}
+
+#[tokio::test]
 async fn without_its_archive_a_store_fails_only_for_archived_entities() {
     let (_place, site) = open_site().await;
     let chain = site.add("order/1").await;

@@ -41,6 +41,7 @@ pub(crate) enum ObjectFault {
     /// Writes of segments succeed, but store zeros.
     Garbles,
     Overwrites,
+    Hangs,
 }
 
 impl FakeObjects {
@@ -51,6 +52,9 @@ impl FakeObjects {
 
     async fn begin_call(&self) -> Result<(), String> {
         tokio::task::yield_now().await;
+        if matches!(*self.fault.lock(), Some(ObjectFault::Hangs)) {
+            std::future::pending::<()>().await;
+        }
         if let Some(ObjectFault::DownAfter(left)) = &mut *self.fault.lock() {
             *left = left.checked_sub(1).ok_or("it is down")?;
         }
