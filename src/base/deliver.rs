@@ -201,7 +201,7 @@ impl fmt::Display for InFlightLimit {
 
 /// The beginning of the reason in [`DeliverError::Unavailable`] when the store has no room for new work.
 #[doc(hidden)]
-pub const STORE_FULL: &str = "Redis is nearly full, so new messages are refused";
+pub const STORE_FULL: &str = "Redis is nearly full, so new messages are refused or queued";
 
 impl DeliverError {
     /// Returns true if the store has no room for new work. Nothing was done, and entities that have begun may still take messages.

@@ -38,7 +38,7 @@ pub(super) enum ClusterCommand {
     Init(init::InitArgs),
     /// Write the certificate and settings for one more node. To remove a node, stop it.
     Add(add::AddNodeArgs),
-    /// Show which node holds which shards. Exit code 1 if a node is down or a shard is suspect.
+    /// Show which node holds which shards. Exit code 1 if a node is down, or a shard is suspect or unknown.
     Status {
         /// Exit with code 1 unless the node is ready to accept messages, as its /readyz says.
         #[arg(long)]
@@ -142,7 +142,11 @@ impl ClusterCommand {
             Self::Status { ready: false, to } => {
                 let cluster = fetch_status(&Client::new(&to)?).await?;
                 print_and_check(&cluster, out)?;
-                return if cluster.down.is_empty() { Ok(()) } else { Err(CliError::Reported) };
+                return if cluster.down.is_empty() && cluster.unknown == 0 {
+                    Ok(())
+                } else {
+                    Err(CliError::Reported)
+                };
             }
             Self::Status { ready: true, to } => {
                 let cluster = fetch_status(&Client::new(&to)?).await?;

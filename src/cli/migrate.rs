@@ -170,7 +170,16 @@ impl MigrationInput<'_> {
                 }
                 report.seen += 1;
                 progress.set_message(format!("{} instances checked", report.seen));
-                self.migrate_when_admitted(&head.id, &mut pace, &mut report).await?;
+                if let Err(error) = self.migrate_when_admitted(&head.id, &mut pace, &mut report).await {
+                    if self.args.apply {
+                        let moved: u64 = report.moved.values().sum();
+                        super::output::note(format_args!(
+                            "Stopped at {}, with {moved} moved. Run it again to go on.",
+                            head.id
+                        ));
+                    }
+                    return Err(error);
+                }
                 after = head.id.split_once('/').map(|(_, key)| key.to_owned());
             }
             let Some(next) = page.next else { return Ok(report) };

@@ -261,7 +261,7 @@ impl NodeLauncher<'_> {
             match self.start(port.as_ref()).await {
                 Ok(node) => return Ok(node),
                 Err(LaunchError::Node(error)) if error.is_transient() => {
-                    tracing::warn!(%error, "store not reachable; retrying in 1 s");
+                    tracing::warn!(%error, "store or archive not reachable; retrying in 1 s");
                     tokio::time::sleep(START_PAUSE).await;
                 }
                 Err(LaunchError::Node(error)) => return Err(to_failure(&error)),

@@ -257,8 +257,10 @@ async fn restore(file: &Path, may_delete: bool, settings: &Settings, out: Printe
     drop(progress);
     print_transfer(&restored, &format!("restored to {}", name_store(settings, settings.journal.store)), out)?;
     let since = restored.complete_until.unwrap_or_else(|| "the backup was made".to_owned());
+    let has_archive = settings.archive.folder.is_some() || settings.archive.connector.is_some();
+    let needs = if has_archive { " They wait until they can read the archive." } else { "" };
     output::note(format!(
-        "1. Start the nodes.\n2. Have senders repeat what they have sent since {since}.\n\
+        "1. Start the nodes.{needs}\n2. Have senders repeat what they have sent since {since}.\n\
          3. Decide the rules and records that were newer, and the calls that wait:\n   `syncline exceptions list`.\n4. End the checks: `syncline store confirm-restore --reason …`."
     ));
     Ok(())

@@ -423,7 +423,7 @@ impl Startup<'_> {
             journal: journal.clone(),
             blobs: blobs::open(router, clock),
             maintenance: Arc::new(Maintenance::new(journal, clock, node, Some(router.clone()), ended_for)),
-            memory: Arc::new(MemoryWatch::new(journal, router, clock, settings.journal.redis.work_reserve.0)),
+            memory: Arc::new(MemoryWatch::new(journal, router, clock, settings)),
             overrides: entities.overrides.clone(),
             dispatcher: edges.dispatcher,
             ingress: edges.ingress,

@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use syncline_actors::envelope::OutcomeClass;
 use syncline_actors::process::{Catalog, Process, StateDef, Trigger};
 use syncline_base::clock::SharedClock;
+use syncline_base::config::Settings;
 use syncline_base::deliver::STORE_FULL;
 use syncline_journal::{ServerUsage, SharedJournal, StoreMemory};
 use syncline_routing::{GateVerdict, Router};
@@ -57,6 +58,8 @@ pub struct MemoryWatch {
     router: Router,
     clock: SharedClock,
     reserve: u64,
+    /// Says how to make room.
+    advice: &'static str,
     /// For each state of each process, true if its entities get the reserve.
     working: BTreeMap<Arc<str>, BTreeMap<Arc<str>, bool>>,
     /// The servers at the last look.
@@ -64,13 +67,18 @@ pub struct MemoryWatch {
 }
 
 impl MemoryWatch {
-    /// Creates a watch that sets `reserve` bytes aside for each piece of work under way.
-    pub fn new(journal: &SharedJournal, router: &Router, clock: &SharedClock, reserve: u64) -> Self {
+    /// Creates a watch.
+    pub fn new(journal: &SharedJournal, router: &Router, clock: &SharedClock, settings: &Settings) -> Self {
         Self {
             journal: journal.clone(),
             router: router.clone(),
             clock: clock.clone(),
-            reserve,
+            reserve: settings.journal.redis.work_reserve.0,
+            advice: if settings.archive.rest.is_some() {
+                "Idle records are leaving for the archive. If this lasts, check the archive with `syncline store status`, or raise `maxmemory`"
+            } else {
+                "To make room, set `archive.rest`, or raise `maxmemory`"
+            },
             working: classify_states(router.host().catalog()),
             last: Mutex::default(),
         }
@@ -134,7 +142,8 @@ impl MemoryWatch {
             let servers = self.last.lock().clone();
             if usage.is_ok() || servers.is_empty() {
                 let verdict = judge(&servers, self.is_closed(), self.router.count_nodes());
-                gate.finish_look(mark, GateVerdict { reserve: self.reserve, ..verdict });
+                let refusal = verdict.refusal.map(|shortage| format!("{shortage}. {}", self.advice));
+                gate.finish_look(mark, GateVerdict { refusal, reserve: self.reserve, ..verdict });
             }
             if usage.is_ok() {
                 sleep(PAUSE).await;
@@ -221,8 +230,7 @@ fn judge(servers: &[CommittedMemory], was_closed: bool, nodes: u64) -> GateVerdi
 
 fn describe_shortage(CommittedMemory { stored, promised }: CommittedMemory) -> String {
     format!(
-        "{STORE_FULL}: it uses {} of {} MiB, and keeps {} MiB for work under way, which goes on. To make room, set `archive.rest`, or raise \
-         `maxmemory`",
+        "{STORE_FULL}: it uses {} of {} MiB, and keeps {} MiB for work under way, which goes on",
         stored.used >> 20,
         stored.limit.unwrap_or(0) >> 20,
         promised >> 20

@@ -137,7 +137,7 @@ class RedisCluster(unittest.TestCase):
         held = sum(holder["shards"] for holder in status["holders"])
         self.assertEqual((status["unknown"], status["free"], held), (unknown, 0, 256 - unknown))
         shown = self.run_status()
-        self.assertEqual(shown.returncode, 0, shown.stderr)
+        self.assertEqual(shown.returncode, 1, shown.stderr)
         self.assertIn(f"does not answer for {unknown} of the shards", shown.stdout)
 
     def move_a_slot(self):

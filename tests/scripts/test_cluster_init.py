@@ -82,6 +82,7 @@ class Files(Folder):
             "--redis redis://localhost --nodes a=localhost,a=localhost": "already a node",
             "--redis redis://localhost --nodes redis=localhost": "another name",
             "--redis redis://localhost --nodes 2 --port 65535": "lower --port",
+            "--redis redis://localhost --nodes 2 --port 6378": "port 6379, which is Redis'",
             "--redis redis://localhost --nodes 27": "1 to 26",
         }.items():
             with self.subTest(flags):

@@ -1,7 +1,7 @@
 //! The `redis.conf` of each Redis server of a new cluster.
 
 use std::fmt::Write as _;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use reqwest::Url;
@@ -137,6 +137,16 @@ impl PlannedRedis<'_> {
     /// Returns the names of the servers' folders.
     pub(super) fn list_folders(&self) -> impl Iterator<Item = &str> {
         self.servers.iter().map(|server| &*server.folder)
+    }
+
+    /// Returns true if a server listens on this address of a node.
+    pub(super) fn uses(&self, host: Option<&str>, address: SocketAddr) -> bool {
+        self.servers.iter().any(|server| {
+            let is_there = host == Some(&server.host)
+                || server.host.parse() == Ok(address.ip())
+                || (server.host == "localhost" && address.ip().is_loopback());
+            is_there && server.port == address.port()
+        })
     }
 
     /// Sets `[journal]` for a node whose files are in `home`.
