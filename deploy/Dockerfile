@@ -2,15 +2,15 @@
 #   docker build -f deploy/Dockerfile --build-arg INTEGRATION=mine -t syncline .
 # Without INTEGRATION the image gets config/, which has no integration unless you have put one there. Then mount yours over it.
 FROM rust:1.95-slim-bookworm AS build
-# For librdkafka, the client for Kafka.
-RUN apt-get update && apt-get install -y --no-install-recommends g++ make pkg-config python3 libssl-dev zlib1g-dev && rm -rf /var/lib/apt/lists/*
+# For librdkafka, the client for Kafka; and for the loads of scripts/tune.
+RUN apt-get update && apt-get install -y --no-install-recommends g++ make pkg-config python3 libssl-dev zlib1g-dev redis-server && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
-# TUNE=1: a profile-guided build, which builds everything twice (scripts/tune).
-ARG TUNE
+# A profile-guided build (scripts/tune) builds everything twice. TUNE=0 makes a plain one, which needs more CPU when it runs.
+ARG TUNE=1
 # For `syncline --version`: --build-arg SYNCLINE_COMMIT=$(git rev-parse HEAD)
 ARG SYNCLINE_COMMIT
-RUN if [ -n "$TUNE" ]; then \
+RUN if [ "${TUNE:-0}" != 0 ]; then \
         rustup component add llvm-tools && FEATURES=syncline/kafka scripts/tune && cp target/tuned/*/production/syncline target/built; \
     else \
         cargo build --profile production --locked --features kafka --bin syncline && cp target/production/syncline target/built; \

@@ -5,7 +5,7 @@ Each part saves its results when it ends, and the page is written from all that 
 The part headline takes about five minutes, and needs only the program. It publishes medians, as do intake, hot, cluster and the
 spikes. The part takeover fails if a takeover takes 10 s or more, or a live node refuses a webhook.
 
-  PARTS='headline orders floor beside few million effects redis upkeep backlog intake hot cluster takeover overload
+  PARTS='headline orders floor beside builds few million effects redis upkeep backlog intake hot cluster takeover overload
          spike spike_redis spike_cluster spike_restate restate soak'
                              `none` only writes the page; upkeep and the spikes take their rate from the results of few
   RUNS=3                     runs of each part that publishes medians
@@ -24,6 +24,7 @@ spikes. The part takeover fails if a takeover takes 10 s or more, or a live node
   SPIKE_RATE=N               the rate before and after the spike; by default a fifth of the highest
   ENTITIES=1000000 BACKLOG=1000000   entities of the part million, and waiting effects of the part backlog
   SYNCLINE=FILE FLOOR=FILE   measure these programs instead of building them, e.g. those of scripts/tune
+  TUNED=FILE                 the profile-guided build that the part builds compares with the program; else scripts/tune makes it
   BUILD='a release build'    what the page calls them
   OUT=docs RESULTS=benches/results   the folders of the manual and of the results
 """
@@ -260,6 +261,24 @@ def measure_beside(_: Place) -> dict[str, object]:
                 run[store] = measure([node], SHORT)
                 run[f"{store}_half"] = measure([node], SHORT, rate=run[store]["rate"] / 2)
                 node.check_applied()
+        runs.append(run)
+    return {"seconds": SHORT, "runs": runs}
+
+
+def measure_builds(_: Place) -> dict[str, object]:
+    """The program and its profile-guided build take turns. Each goes first in every other pair."""
+    tuned = os.environ.get("TUNED") or re.findall(r"SYNCLINE=(.*)", subprocess.check_output([ROOT / "scripts/tune"], text=True))[0]
+    programs, runs = [("plain", SYNCLINE), ("tuned", Path(tuned).resolve())], []
+    for _ in range(RUNS):
+        run = {}
+        for name, program in programs:
+            os.sync()
+            run[f"{name}_orders"] = whole_orders.measure_orders(program, ORDERS, ORDERS)
+            with Place() as place:
+                node = Node(place, program).wait_until_ready()
+                warm_up(node)
+                run[name] = measure([node], SHORT)
+        programs.reverse()
         runs.append(run)
     return {"seconds": SHORT, "runs": runs}
 
@@ -567,6 +586,7 @@ PARTS = {
     "orders": measure_orders,
     "floor": measure_floor,
     "beside": measure_beside,
+    "builds": measure_builds,
     "few": measure_few,
     "million": measure_million,
     "effects": measure_effects,
@@ -649,6 +669,9 @@ def render_ratios(results):
     if part := results["beside"]:
         add_ratio("CPU a message, against an endpoint that only stores it", part["runs"], "embedded", "storing", "cpu_us")
         add_ratio("p99 at half of the highest rate: Redis against the embedded store", part["runs"], "redis_half", "embedded_half", "p99")
+    if part := results["builds"]:
+        add_ratio("CPU a message: a profile-guided build against a plain one", part["runs"], "tuned", "plain", "cpu_us")
+        add_ratio("CPU for a whole order, likewise", part["runs"], "tuned_orders", "plain_orders", "cpu_ms")
     if part := results["intake"]:
         for store, name in {"embedded": "embedded", "redis": "on Redis"}.items():
             add_ratio(f"CPU to accept into the intake, against the bare endpoint; {name}", part[store], "accept", "floor", "cpu_us")

@@ -154,11 +154,12 @@ def judge_report(report, probe, node):
     calm = probe.list_calm_seconds(report, WARM_UP)
     stalls, stalled = (node.read_metric(f"syncline_disk_stall_seconds_{part}") for part in ("count", "sum"))
     by_second = list_p99(report["series"])
-    # The generator's report leaves the warm-up's answers out.
+    # The generator's report leaves the warm-up's answers out. This counts a webhook in the intake only when it leaves.
     accepted = node.read_metric("syncline_ingress_events_total", '"accepted"')
     due, shed = report["warm_up"] + report["intended"], node.read_metric("syncline_room_full_total", '"messages"')
     return [
-        Row("not accepted, with the warm-up", f"{due - accepted:,.0f} of {due:,}; the node was full {shed:,.0f} times", "0", accepted == due),
+        Row("not processed by the end, with the warm-up", f"{due - accepted:,.0f} of {due:,}; the node was full {shed:,.0f} times",
+            "0", accepted == due),
         Row("not acknowledged after it", f"{report['intended'] - report['acked']:,} of {report['intended']:,}", "0", report["acked"] == report["intended"]),
         Row("their causes", describe_refusals(report, calm)),
         Row("the probe's slowest flush; the node's slow flushes", f"{probe.slowest_ms:,.0f} ms; {stalls:,.0f}, together {stalled:.1f} s"),
