@@ -65,13 +65,12 @@ async fn a_read_from_an_archive_that_hangs_ends_and_names_it() {
     site.archive().await.unwrap();
     *site.objects.fault.lock() = Some(ObjectFault::Hangs);
     let (journal, archived) = (site.open(), site.open_as("n1"));
-    tokio::time::pause();
-    let reads =
-        async { [journal.load(&chain.entity).await.map(drop), archived.probe_status().await.map(drop)] };
-    for read in tokio::time::timeout(Duration::from_mins(1), reads).await.unwrap() {
+    // A paused clock would jump while the store reads on a thread of its own.
+    let reads = async { tokio::join!(journal.load(&chain.entity), archived.probe_status()) };
+    let (record, status) = tokio::time::timeout(Duration::from_mins(1), reads).await.unwrap();
+    for read in [record.map(drop), status.map(drop)] {
         assert!(read.unwrap_err().to_string().contains("the archive cannot be used: it has not answered"));
     }
-    tokio::time::resume();
     *site.objects.fault.lock() = None;
     journal.load(&chain.entity).await.unwrap();
 }
