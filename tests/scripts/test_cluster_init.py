@@ -93,6 +93,11 @@ class Files(Folder):
         self.cli(f"init cluster {REMOTE}")
         self.assertIn("exists", self.cli(f"init cluster {REMOTE}", code=2))
 
+    def test_an_added_node_does_not_get_the_port_of_redis(self):
+        self.cli("init cluster --redis redis://localhost --nodes 2 --port 6377")
+        self.assertIn("port 6379, which is Redis'", " ".join(self.cli("add cluster c", code=2).split()))
+        self.cli("add cluster c --port 6380")
+
     def test_a_node_is_added_to_the_folder_of_the_last_release(self):
         shutil.copytree(ROOT / "tests/fixtures/cluster-0.4", self.cluster)
         with (self.cluster / "a/syncline.toml").open("a") as file:

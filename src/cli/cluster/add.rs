@@ -14,7 +14,7 @@ use super::folder::{
 };
 use super::keys::ClusterAuthority;
 use super::nodes::{FirstPorts, PlannedNode, plan_node};
-use super::prometheus;
+use super::{prometheus, redis};
 use crate::cli::CliError;
 use crate::cli::output::Printer;
 
@@ -188,6 +188,7 @@ impl AddNodeArgs {
                 .fix(format!("choose another, such as {}", given.port())));
             }
         }
+        redis::check_ports(&written[0].settings.journal.redis.urls, &node)?;
         let folder = self.directory.join(&node.name);
         if folder.exists() {
             return Err(CliError::input(format!("{} exists", folder.display()))

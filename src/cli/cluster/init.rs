@@ -117,18 +117,7 @@ impl InitArgs {
                 "name a new folder: new keys would lock the nodes out. `syncline cluster add` adds a node",
             ));
         }
-        for node in &nodes {
-            if let Some(taken) =
-                [node.http, node.gossip].into_iter().find(|at| redis.uses(node.host.as_deref(), *at))
-            {
-                return Err(CliError::input(format!(
-                    "node `{}` would get port {}, which is Redis'",
-                    node.name,
-                    taken.port()
-                ))
-                .fix("choose another --port or --cluster-port"));
-            }
-        }
+        nodes.iter().try_for_each(|node| redis.check_ports(node))?;
         let mut folders = redis.list_folders().chain([prometheus::FOLDER]).collect::<Vec<_>>();
         let is_local = nodes.iter().all(PlannedNode::is_local);
         let shared = self.shared.as_deref().map(absolute).transpose()?;

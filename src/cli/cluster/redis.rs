@@ -1,7 +1,7 @@
 //! The `redis.conf` of each Redis server of a new cluster.
 
 use std::fmt::Write as _;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use reqwest::Url;
@@ -11,6 +11,7 @@ use syncline_base::secret::SecretRef;
 
 use super::folder::{FlatSettings, PlannedFiles, quote_path, render_step};
 use super::keys::ClusterAuthority;
+use super::nodes::PlannedNode;
 use crate::cli::CliError;
 
 /// The settings that every server gets.
@@ -120,6 +121,23 @@ impl RedisArgs {
     }
 }
 
+/// Checks that `node` would listen on no port of the servers at `urls`.
+pub(super) fn check_ports(urls: &[String], node: &PlannedNode) -> Result<(), CliError> {
+    let ip = node.gossip.ip();
+    let is_there = |server: &PlannedServer| {
+        node.host.as_ref() == Some(&server.host)
+            || server.host.parse() == Ok(ip)
+            || (server.host == "localhost" && ip.is_loopback())
+    };
+    let servers = urls.iter().filter_map(|url| PlannedServer::parse(String::new(), url));
+    let mut ports = servers.filter(is_there).map(|server| server.port);
+    let Some(port) = ports.find(|port| [node.http.port(), node.gossip.port()].contains(port)) else {
+        return Ok(());
+    };
+    Err(CliError::input(format!("node `{}` would get port {port}, which is Redis'", node.name))
+        .fix("choose another --port or --cluster-port"))
+}
+
 /// Returns `text` as one argument in `redis.conf`.
 fn quote(text: &str) -> String {
     let mut quoted = String::from('"');
@@ -139,14 +157,9 @@ impl PlannedRedis<'_> {
         self.servers.iter().map(|server| &*server.folder)
     }
 
-    /// Returns true if a server listens on this address of a node.
-    pub(super) fn uses(&self, host: Option<&str>, address: SocketAddr) -> bool {
-        self.servers.iter().any(|server| {
-            let is_there = host == Some(&server.host)
-                || server.host.parse() == Ok(address.ip())
-                || (server.host == "localhost" && address.ip().is_loopback());
-            is_there && server.port == address.port()
-        })
+    /// Checks that `node` would listen on no port of these servers.
+    pub(super) fn check_ports(&self, node: &PlannedNode) -> Result<(), CliError> {
+        check_ports(&self.args.redis, node)
     }
 
     /// Sets `[journal]` for a node whose files are in `home`.
