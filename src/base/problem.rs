@@ -176,9 +176,11 @@ impl From<Refusal> for HttpProblem {
                 Self::new(StatusCode::CONFLICT, "conflict", "Not possible in the current state", what)
             }
             Refusal::Forbidden(what) => Self::new(StatusCode::FORBIDDEN, "forbidden", "Not allowed", what),
-            Refusal::Busy { what, retry_after } => {
-                Self::busy(StatusCode::SERVICE_UNAVAILABLE, retry_after, what)
-            }
+            // The cause may be a store or an archive that is away, so the title names no load.
+            Refusal::Busy { what, retry_after } => Self {
+                title: "Not available now",
+                ..Self::busy(StatusCode::SERVICE_UNAVAILABLE, retry_after, what)
+            },
             Refusal::Broken(what) => {
                 Self::new(StatusCode::INTERNAL_SERVER_ERROR, "broken", "Internal error", what)
             }

@@ -24,6 +24,7 @@ impl OperationsService {
         if self.leaving.load(Ordering::Acquire) {
             return Err("the node is stopping".to_owned());
         }
+        self.check_key_folder()?;
         let can_spool = self.ingress.can_spool();
         match &self.cluster {
             Some(cluster) if can_spool && cluster.has_joined() => Ok(()),
@@ -33,6 +34,14 @@ impl OperationsService {
                 outcome => outcome.map_err(|error| error.to_string()),
             },
         }
+    }
+
+    /// Checks that an encrypted store reaches its keys. Without them, it can store neither a record nor an exception.
+    pub(super) fn check_key_folder(&self) -> Result<(), String> {
+        self.privacy
+            .as_ref()
+            .and_then(|context| context.eraser.store.find_folder_problem())
+            .map_or(Ok(()), Err)
     }
 
     /// Returns the holders of the shards that can be read, in order. Fails if none can.

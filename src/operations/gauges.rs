@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use syncline_actors::id::ShardId;
 use syncline_actors::time::Timestamp;
 use syncline_base::telemetry::{ConnectorGauges, GaugeSnapshot};
 use syncline_outbox::{BreakerState, ConnectorStatus};
@@ -125,6 +126,14 @@ impl OperationsService {
         gauges
     }
 
+    /// Counts the shards in which this node can work. It keeps a shard whose lease is in doubt, but does not serve it.
+    fn count_served_shards(&self) -> u64 {
+        if self.check_key_folder().is_err() {
+            return 0;
+        }
+        ShardId::all().filter_map(|shard| self.host().epoch(shard)).count() as u64
+    }
+
     /// Returns the last reading of the store, with the current values of the gauges that need no store.
     pub(super) async fn take_snapshot(&self) -> GaugeSnapshot {
         let reading = self.gauges.request_reading().await;
@@ -143,7 +152,7 @@ impl OperationsService {
             store_memory: self.memory.gauges(),
             exceptions,
             exception_ages,
-            shards: stats.shards as u64,
+            shards: self.count_served_shards(),
             cluster: self
                 .cluster
                 .as_ref()

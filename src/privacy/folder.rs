@@ -194,7 +194,7 @@ impl KeyFolder {
 
     /// Takes the lock that shows that a node runs with this folder; `None` if it does.
     pub(crate) fn try_lock_node(&self, node: &str, boot: u64) -> Result<Option<File>, Error> {
-        private::create_directory(&self.files.path.join("nodes")).map_err(self.files.explain("nodes"))?;
+        self.files.create_subfolder(&self.files.path.join("nodes")).map_err(self.files.explain("nodes"))?;
         self.try_lock(&format!("nodes/{node}-{boot}"))
     }
 
@@ -242,6 +242,12 @@ impl KeyFiles {
                 path.display()
             ))
         }
+    }
+
+    /// Fails if the key folder itself is away: a new one would be in the way of its return.
+    fn create_subfolder(&self, folder: &Path) -> io::Result<()> {
+        fs::metadata(&self.path)?;
+        private::create_directory(folder)
     }
 
     fn lock(&self) -> Result<File, Error> {
@@ -302,7 +308,7 @@ impl KeyFiles {
         let (fresh, folder) = (path.with_added_extension("new"), path.parent().unwrap_or(&self.path));
         let write = || {
             if !folder.is_dir() {
-                private::create_directory(folder)?;
+                self.create_subfolder(folder)?;
                 flush(&self.path)?;
             }
             let mut file = private::create(&fresh)?;

@@ -55,6 +55,8 @@ pub struct SealedJournal {
     epochs: Mutex<BTreeMap<ShardId, Epoch>>,
     /// This node's lock in the key folder.
     presence: Mutex<Option<File>>,
+    /// The reason why the key folder could not be read at the last look.
+    folder_problem: Mutex<Option<String>>,
     /// The erased entities for which something has arrived.
     arrivals: Mutex<BTreeSet<EntityId>>,
     arrived: Notify,
@@ -95,6 +97,7 @@ impl SealedJournal {
             reloaded: Mutex::default(),
             epochs: Mutex::default(),
             presence: Mutex::default(),
+            folder_problem: Mutex::default(),
             arrivals: Mutex::default(),
             arrived: Notify::new(),
         };

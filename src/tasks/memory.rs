@@ -75,7 +75,7 @@ impl MemoryWatch {
             clock: clock.clone(),
             reserve: settings.journal.redis.work_reserve.0,
             advice: if settings.archive.rest.is_some() {
-                "Idle records are leaving for the archive. If this lasts, check the archive with `syncline store status`, or raise `maxmemory`"
+                "If this lasts, no record is idle or the archive fails: check it with `syncline store status`, or raise `maxmemory`"
             } else {
                 "To make room, set `archive.rest`, or raise `maxmemory`"
             },

@@ -94,6 +94,11 @@ class Outage(unittest.TestCase):
         for name in self.nodes:
             self.assertGreater(self.read_gauge(name, "requests"), 0)
             self.assertGreater(self.read_gauge(name, "oldest_seconds"), OUTAGE / 2)
+        self.assertEqual(self.count_served(), 0, "the alert SynclineShardsUnserved must page")
+
+    def count_served(self):
+        texts = [node.fetch("GET", "/metrics").raise_for_status().text for node in self.nodes.values()]
+        return sum(float(re.search(r"^syncline_shards_owned (.+)", text, re.MULTILINE)[1]) for text in texts)
 
     def read_gauge(self, node, name):
         text = self.nodes[node].fetch("GET", "/metrics").raise_for_status().text
@@ -180,3 +185,19 @@ class Outage(unittest.TestCase):
         said = self.cli(f"exceptions retry {exception['id']} --reason lost")
         wait_until(lambda: not self.list_exceptions(), said)
         wait_until(lambda: self.ask("entities/bill/lost")["status"] == "late", "the timer")
+
+    def test_nodes_without_their_key_folder_are_not_ready_until_it_is_back(self):
+        keys, away, node = self.folder / "keys", self.folder / "away", self.nodes["a"]
+        keys.rename(away)
+        wait_until(lambda: not any(one.is_ready() for one in self.nodes.values()), "the nodes to be unready")
+        self.assertIn("privacy.keys_dir", node.fetch("GET", "/readyz").text)
+        self.assertEqual(self.count_served(), 0)
+        body = {"id": "early", "type": "issued", "key": "early", "number": 0, "name": NAME}
+        answer = node.fetch("POST", "/hooks/shop", body, {"authorization": f"Bearer {self.env['SHOP_SECRET']}"})
+        self.assertEqual((answer.status, keys.exists()), (503, False))
+
+        away.rename(keys)
+        wait_until(lambda: all(one.is_ready() for one in self.nodes.values()), "the nodes to be ready")
+        self.send("a", "issued", "later")
+        wait_until(lambda: self.ask("entities/bill/later"))
+        wait_until(lambda: self.count_served() == 256, "all shards to be served")

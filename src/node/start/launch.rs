@@ -215,7 +215,8 @@ impl Startup<'_> {
                 tasks.spawn_cancellable("addresses", operator.clone().keep_addresses());
             }
         }
-        if operator.privacy.is_some() {
+        if let Some(context) = &operator.privacy {
+            tasks.spawn_cancellable("key folder", context.eraser.store.clone().keep_watching_folder());
             tasks.spawn_cancellable("erasures", operator.clone().keep_erasing());
             tasks.spawn_cancellable("mentions", operator.clone().keep_indexing_mentions());
         }

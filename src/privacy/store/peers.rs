@@ -1,7 +1,11 @@
-//! Finds out whether the nodes of a cluster share their key folder. A copy has the same files, but not the locks of the running nodes.
+//! Finds out whether the nodes of a cluster reach their key folder, and share it. A copy has the same files, but not the locks of the
+//! running nodes.
 
+use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
+use syncline_actors::id::ShardId;
 use syncline_journal::Error;
 
 use super::SealedJournal;
@@ -12,7 +16,36 @@ const NODES: &str = "sealed/node/";
 /// A node that has crashed keeps its leases for a while, but cannot renew them.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
+/// The time between two looks at the key folder, and the time after which a look counts as failed.
+const WATCH_EVERY: Duration = Duration::from_secs(1);
+const WATCH_PATIENCE: Duration = Duration::from_secs(5);
+
 impl SealedJournal {
+    /// Reads the key folder again and again, since a node that is not ready gets no message that would show the folder's return.
+    /// Returns at once for a store of one node, which has its keys in memory.
+    #[doc(hidden)]
+    pub async fn keep_watching_folder(self: Arc<Self>) {
+        while self.inner.is_shared() {
+            let mut look = pin!(self.folder.run(|folder| folder.refresh(ShardId(0))));
+            let outcome = if let Ok(outcome) = tokio::time::timeout(WATCH_PATIENCE, &mut look).await {
+                outcome
+            } else {
+                *self.folder_problem.lock() =
+                    Some("the key folder does not answer; check the mount of `privacy.keys_dir`".to_owned());
+                // Each further look would block one more thread.
+                look.await
+            };
+            *self.folder_problem.lock() = outcome.err().map(|error| error.to_string());
+            tokio::time::sleep(WATCH_EVERY).await;
+        }
+    }
+
+    /// Returns the reason why the key folder could not be read at the last look.
+    #[doc(hidden)]
+    pub fn find_folder_problem(&self) -> Option<String> {
+        self.folder_problem.lock().clone()
+    }
+
     /// Holds this node's lock in the key folder for as long as the store is open.
     ///
     /// # Errors
