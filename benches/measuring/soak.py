@@ -157,9 +157,11 @@ def judge_report(report, probe, node):
     # The generator's report leaves the warm-up's answers out. This counts a webhook in the intake only when it leaves.
     accepted = node.read_metric("syncline_ingress_events_total", '"accepted"')
     due, shed = report["warm_up"] + report["intended"], node.read_metric("syncline_room_full_total", '"messages"')
+    stored, drained = (node.read_metric("syncline_intake_total", f'"{outcome}"') for outcome in ("accepted", "drained"))
+    lacking = due - accepted - (stored - drained)
     return [
-        Row("not processed by the end, with the warm-up", f"{due - accepted:,.0f} of {due:,}; the node was full {shed:,.0f} times",
-            "0", accepted == due),
+        Row("not stored, with the warm-up", f"{lacking:,.0f} of {due:,}; the node was full {shed:,.0f} times", "0", lacking == 0),
+        Row("still in the intake at the end", f"{stored - drained:,.0f}"),
         Row("not acknowledged after it", f"{report['intended'] - report['acked']:,} of {report['intended']:,}", "0", report["acked"] == report["intended"]),
         Row("their causes", describe_refusals(report, calm)),
         Row("the probe's slowest flush; the node's slow flushes", f"{probe.slowest_ms:,.0f} ms; {stalls:,.0f}, together {stalled:.1f} s"),

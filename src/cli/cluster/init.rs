@@ -18,7 +18,7 @@ use super::folder::{
 use super::keys::{ClusterAuthority, make_secret, to_internal};
 use super::nodes::{FirstPorts, PlannedNode, plan_node};
 use super::prometheus;
-use super::redis::{PASSWORD_FILE, PlannedRedis, RedisArgs};
+use super::redis::{PASSWORD_FILE, PlannedRedis, RedisArgs, check_ports};
 use crate::cli::output::Printer;
 use crate::cli::{CliError, config_dir};
 
@@ -117,7 +117,7 @@ impl InitArgs {
                 "name a new folder: new keys would lock the nodes out. `syncline cluster add` adds a node",
             ));
         }
-        nodes.iter().try_for_each(|node| redis.check_ports(node))?;
+        nodes.iter().try_for_each(|node| check_ports(&self.redis.redis, node))?;
         let mut folders = redis.list_folders().chain([prometheus::FOLDER]).collect::<Vec<_>>();
         let is_local = nodes.iter().all(PlannedNode::is_local);
         let shared = self.shared.as_deref().map(absolute).transpose()?;

@@ -36,7 +36,7 @@ const MEMORY_MIN: ByteSize = ByteSize(16 << 20);
 pub(super) struct RedisArgs {
     /// The address of Redis. Repeat it for each replica, or for each primary of a Redis Cluster.
     #[arg(long, value_name = "URL", required = true)]
-    redis: Vec<String>,
+    pub(super) redis: Vec<String>,
     /// The addresses belong to a Redis Cluster.
     #[arg(long)]
     redis_cluster: bool,
@@ -155,11 +155,6 @@ impl PlannedRedis<'_> {
     /// Returns the names of the servers' folders.
     pub(super) fn list_folders(&self) -> impl Iterator<Item = &str> {
         self.servers.iter().map(|server| &*server.folder)
-    }
-
-    /// Checks that `node` would listen on no port of these servers.
-    pub(super) fn check_ports(&self, node: &PlannedNode) -> Result<(), CliError> {
-        check_ports(&self.args.redis, node)
     }
 
     /// Sets `[journal]` for a node whose files are in `home`.
