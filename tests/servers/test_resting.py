@@ -80,14 +80,15 @@ def test_a_close_a_deployment_and_a_migration_see_resting_records_or_fail(folder
         plan = {"process": "order", "from": 1, "to": 2, "same": ["new", "paid"]}
         newer = {"processes/order.yaml": upgrade["processes/order.v1.yaml"], "migrations/order.1-2.yaml": plan}
         kit.write_integration(folder, newer)
-        report = json.loads(node.start().cli("migrate", "order.1-2", "--apply", "--reason", "test", "--json").stdout)
+        migrate = ("migrate", "order.1-2", "--config", node.config)
+        report = json.loads(node.start().cli(*migrate, "--apply", "--reason", "test", "--json").stdout)
         assert report["moved"] == {"paid → paid": ORDERS}
         node.wait_for(
             lambda: node.metric("syncline_archive_entities_total", outcome="archived", process="order") == ORDERS, "rest"
         )
 
     files |= newer
-    upgrade = {"processes/order.yaml": newer["processes/order.yaml"].replace("version: 2", "version: 3")}
+    upgrade = {"processes/order.v3.yaml": newer["processes/order.yaml"].replace("version: 2", "version: 3")}
     node.restart()
-    for failed in (node.cli("close", check=False), node.cli("migrate", "order.1-2", check=False), check_deployment(ERP, False)):
+    for failed in (node.cli("close", check=False), node.cli(*migrate, check=False), check_deployment(ERP, False)):
         assert failed.returncode and "the archive cannot be used" in failed.stderr, failed

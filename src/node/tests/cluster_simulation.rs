@@ -52,8 +52,8 @@ use bugs::Bug;
 use runner::Runs;
 use world::run;
 
-/// The number of seeds in a full run.
-const SEEDS_FULL: u64 = 12;
+/// The number of seeds in a full run. The last is the first in which a promotion loses a record.
+const SEEDS_FULL: u64 = 14;
 
 /// Events that must occur within that many seeds: a fault that never fires tests nothing.
 const HAPPENS: &[&str] = &[

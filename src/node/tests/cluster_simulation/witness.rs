@@ -38,6 +38,8 @@ pub(crate) struct Losses {
     left: BTreeMap<EntityId, u64>,
     /// Records that must be written again, because the node that knows them suffered only the promotion.
     owed: BTreeSet<(EntityId, u64)>,
+    /// The epoch under which each record was first written, by its hash.
+    written: BTreeMap<[u8; 32], Epoch>,
     /// The node that was granted each shard and epoch.
     granted: BTreeMap<(ShardId, Epoch), (NodeId, u64)>,
     /// For shards whose last grant was lost: until when the holder may be ambiguous.
@@ -169,6 +171,9 @@ impl Simulation {
         }
         self.count("append: written");
         self.line(&format!("append {entity}#{seq} {} by {}#{}", short(append.hash), by.0, by.1));
+        // A record can be lost, replaced, and then sent again by its node after the replacement was lost too. It keeps its first epoch.
+        let first = self.losses().written.get(&append.hash.0).copied();
+        self.losses().written.entry(append.hash.0).or_insert(append.epoch);
         let checked = {
             let ledger = self.ledger();
             // If the record of attempts is lost, a system without idempotency keys may apply an effect twice.
@@ -177,9 +182,16 @@ impl Simulation {
                 times if self.forgives(key) => times.min(1),
                 times => times,
             };
-            self.book().note_record(append, self.now(), &applied)
+            let mut book = self.book();
+            let current = first.and_then(|first| book.epochs.insert(entity.shard(), first));
+            let checked = book.note_record(append, self.now(), &applied);
+            book.epochs.extend(current.map(|current| (entity.shard(), current)));
+            checked
         };
         self.check(checked);
+        if first.is_some() {
+            return;
+        }
         let holder = self.losses().granted.get(&(entity.shard(), append.epoch)).cloned();
         if holder != Some((by.0.clone(), by.1)) && !self.losses().is_unclear(entity.shard(), self.now()) {
             self.record_violation(format!(
