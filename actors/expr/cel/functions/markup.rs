@@ -1,11 +1,13 @@
-//! Escapes text for the markups of other systems.
+//! Escapes text for the markups of other systems, and reads the texts that they store as HTML.
 
 use super::super::types::{ParameterType, ValueType};
 use super::super::val::{EvalResult, Val, reserve};
 use super::{Args, Function};
 
-pub(super) static FUNCTIONS: &[Function] =
-    &[Function::new("escape", &[ParameterType::Text, ParameterType::Text], ValueType::Text, escape)];
+pub(super) static FUNCTIONS: &[Function] = &[
+    Function::new("escape", &[ParameterType::Text, ParameterType::Text], ValueType::Text, escape),
+    Function::new("decode_entities", &[ParameterType::Text], ValueType::Text, decode_entities),
+];
 
 /// Maximum number of bytes that one byte becomes.
 const GROWTH_MAX: usize = 6;
@@ -28,6 +30,12 @@ fn escape<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
         write(&mut escaped, c);
     }
     Ok(Val::text(escaped))
+}
+
+fn decode_entities<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
+    let text = args.text(0)?;
+    reserve(text.len())?;
+    Ok(Val::text(html_escape::decode_html_entities(&*text).into_owned()))
 }
 
 /// Slack decodes these three and no others (docs.slack.dev, "Formatting message text").
@@ -89,6 +97,21 @@ mod tests {
             ("jira", r"[~admin] {code} !x! \[", r"\[\~admin\] \{code\} \!x\! &#92;\["),
         ] {
             assert_eq!(escape(text, markup), Ok(Value::from(escaped)), "{markup}");
+        }
+    }
+
+    #[test]
+    fn each_kind_of_entity_is_decoded_once_and_other_text_stays() {
+        let expr = Expr::compile("decode_entities(text)", &Names::new(["text"])).unwrap();
+        for (text, plain) in [
+            ("Cable &gt; 3&nbsp;m &eacute;&#8211;&#x27;&#038;", "Cable > 3\u{a0}m é–'&"),
+            ("&amp;lt;", "&lt;"),
+            ("R&D <b> AT&T; &#xZZ; &copy=1", "R&D <b> AT&T; &#xZZ; &copy=1"),
+        ] {
+            assert_eq!(
+                expr.eval(&Scope::new().with("text", &Value::from(text))).unwrap(),
+                Value::from(plain)
+            );
         }
     }
 
