@@ -38,7 +38,7 @@ pub static CONNECTOR: KeyTable = KeyTable {
             Key::optional("burst", ""),
             Key::optional("daily", "a [daily budget](connectors.md#daily-budget)").members(&[
                 Key::mandatory("calls", ""),
-                Key::optional("reserve", "a tenth by default"),
+                Key::optional("reserve", "a tenth by default, and none with `left`"),
                 Key::optional("left", "expression"),
                 Key::optional("resets", "a time zone"),
             ]),

@@ -26,5 +26,7 @@ pub(super) fn parse(mut fields: Fields<'_>) -> Option<DailyLimit> {
         reserve.refuse(reader, "the reserve leaves nothing for calls that are not urgent", fix);
         return None;
     }
-    Some(DailyLimit { calls, reserve: reserve.map_or(calls / 10, |reserve| reserve.value), left, resets })
+    // The system's own count may be of a far smaller allowance than `calls`, of which a tenth of `calls` would be most.
+    let usual = if left.is_some() { 0 } else { calls / 10 };
+    Some(DailyLimit { calls, reserve: reserve.map_or(usual, |reserve| reserve.value), left, resets })
 }

@@ -107,6 +107,20 @@ async fn nodes_share_one_budget() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_smaller_allowance_than_the_file_assumes_is_used_up() {
+    let mut world = World::running(&[&write_connector("calls: 5000, left: \"headers['x-left']\"")]).await;
+    let mut left = 60;
+    world.vendor.behave(move |_| {
+        left -= 1;
+        (ms(10), answer_with(200, &[("x-left", &left.to_string())], "{}"))
+    });
+    emit(&world, "C", 100, Latency::Batch).await;
+    sleep(MINUTE).await;
+    assert_eq!((world.vendor.calls().len(), read_status(&world).await.left), (60, 0));
+    world.outcomes(60).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_calls_of_other_programs_count_and_a_new_day_is_noticed() {
     let mut world =
         World::running(&[&write_connector("calls: 5000, reserve: 20, left: \"headers['x-left']\"")]).await;
