@@ -137,6 +137,7 @@ pub static POLL: KeyTable = KeyTable {
         Key::optional("more", "expression: whether another page follows at once"),
         Key::optional("id", "expression: what identifies an item"),
         Key::mandatory("message", "which of `messages` an item is"),
+        Key::optional("message_of", "expression: the same for one `item`, if items differ; `message` where it is null"),
     ],
 };
 

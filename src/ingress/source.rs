@@ -278,7 +278,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         is_uploaded || is_queued || poll.is_some() || watch.is_some() || top.optional("batch").is_some();
     let asked_only = unsigned && is_asked;
     let reads_documents = watch.is_some() && top.node("batch").is_none();
-    let poll = poll.and_then(PollRule::read);
+    let poll = poll.and_then(|fields| PollRule::read(fields, !unsigned));
     let watch = watch.and_then(WatchRule::read);
     let consume = consume.and_then(ConsumeRule::read);
     let preset = match (asked_only && !is_queued, reads_documents) {

@@ -271,17 +271,19 @@ impl PollRule {
 
     fn to_piece(&self, item: &Value) -> Result<FeedItem, String> {
         let raw = item.to_json();
+        let eval = |what: &str, expr: &Expr| {
+            expr.eval(&Scope::new().with("item", item)).map_err(|error| format!("`poll.{what}`: {error}"))
+        };
         let id = match &self.id {
-            Some(expr) => expr
-                .eval(&Scope::new().with("item", item))
-                .map_err(|error| format!("`poll.id`: {error}"))?
-                .to_plain_text(),
+            Some(expr) => eval("id", expr)?.to_plain_text(),
             None => hex::encode(&Sha256::digest(&raw)[..16]),
         };
+        let own_type = self.message_of.as_ref().map(|expr| eval("message_of", expr)).transpose()?;
+        let own_type = own_type.filter(|name| !name.is_null()).map(|name| name.to_plain_text());
         Ok(FeedItem {
             columns: None,
-            id: format!("poll:{id}"),
-            event_type: self.message.value.clone(),
+            id: if self.shares_ids { id } else { format!("poll:{id}") },
+            event_type: own_type.unwrap_or_else(|| self.message.value.clone()),
             raw: raw.into(),
             body: item.clone(),
             for_ever: true,

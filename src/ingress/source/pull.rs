@@ -40,11 +40,17 @@ pub struct PollRule {
     pub id: Option<Expr>,
     /// The type of an item, one of the source's `messages`.
     pub message: Spanned<String>,
+    /// The type of an item if items differ. Where it gives null, `message` counts.
+    #[doc(hidden)]
+    pub message_of: Option<Expr>,
+    /// True if the source's webhooks have the same ids, so that each message counts once.
+    #[doc(hidden)]
+    pub shares_ids: bool,
 }
 
 impl PollRule {
     /// Parses `poll:`. Mistakes are reported to the reader.
-    pub(super) fn read(mut fields: Fields<'_>) -> Option<Self> {
+    pub(super) fn read(mut fields: Fields<'_>, has_webhooks: bool) -> Option<Self> {
         let about = |names: &[&'static str]| Names::new(names.iter().copied());
         let expr = |item: &Item<'_>, names: &[&'static str]| reading::compile_expr(item, &about(names));
         let call = fields.text("call");
@@ -72,6 +78,7 @@ impl PollRule {
         let more = fields.optional("more").and_then(|item| expr(&item, &["result", "cursor"]));
         let id = fields.optional("id").and_then(|item| expr(&item, &["item"]));
         let message = fields.text("message");
+        let message_of = fields.optional("message_of").and_then(|item| expr(&item, &["item"]));
         let reader = fields.item().reader();
         fields.finish();
         let mut call = call?;
@@ -102,8 +109,10 @@ impl PollRule {
             cursor,
             by,
             more,
+            shares_ids: has_webhooks && id.is_some(),
             id,
             message: message?,
+            message_of,
         })
     }
 
