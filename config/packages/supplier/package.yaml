@@ -53,6 +53,9 @@ hooks:
 
 changes:
   - version: 2
+    note: >-
+      If the ERP's search did not return a vendor that was just saved, the supplier was searched and saved without end. A person is now asked.
+  - version: 2
     note: A bill that another system pays, such as Coupa Pay, is booked and stays blocked in the ERP. Running bills move without a booking.
   - version: 2
     note: >-

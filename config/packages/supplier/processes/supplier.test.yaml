@@ -92,6 +92,16 @@ cases:
       - {when: find_vendors.ok, result: {vendors: [{id: "8", name: ACME GmbH, is_ours: false, tax_ids: [], accounts: []}]}, then: {state: asking}}
       - {decide: It is another, then: {calls: {save_vendor: {id: null, values: {name: Acme}}}}}
 
+  - name: a vendor that is saved and then not found is a question, and is not saved again
+    steps:
+      - when: supplier.reported
+      - {when: find_vendors.ok, result: {vendors: []}}
+      - when: save_vendor.ok
+      - {when: find_vendors.ok, result: {vendors: []}, then: {state: refused, exceptions: [{summary: does not return the vendor 7}]}}
+      - decide: Try again
+      - when: find_vendors.ok
+      - {when: link_payee.ok, then: {fields: {vendor_id: "7"}}}
+
   - name: bills take turns
     steps:
       - when: supplier.reported

@@ -35,6 +35,7 @@ fields:
   searched: text               # the name and tax id for which `match` holds
   match: {type: {vendors: [vendor_match], surely: bool}}
   chosen: {type: text, by_hand: true}          # of those, by a person
+  created: text                # the id of the vendor that was saved for it, which the next search must return
   found: vendor_match          # the one that is being claimed
   vendor_id: {type: text, search: true}
   wanted: vendor_values
@@ -207,6 +208,9 @@ states:
       - when: "supplier.match.surely || supplier.match.vendors.exists(one, one.id == supplier.chosen)"
         set: {step: "'link'", found: "supplier.match.vendors.filter(one, one.id == default(supplier.chosen, one.id))[0]"}
         to: working
+      - when: "size(supplier.match.vendors) == 0 && default(supplier.created, null) != null"
+        set: {refusals: "merge(supplier.refusals, {'find': 'the search does not return the vendor ' + supplier.created + ', which was saved for it'})"}
+        to: telling
       - {when: "size(supplier.match.vendors) == 0 && supplier.record.status == 'approved'", set: {step: "'save'"}, to: working}
       - to: telling
 
@@ -229,7 +233,7 @@ states:
     on:
       find_vendors.ok: {set: {match: "match_vendors(supplier.record, result.vendors)"}, to: planning}
       save_vendor.ok:
-        - {when: "supplier.vendor_id == null", set: {searched: null}, to: planning}
+        - {when: "supplier.vendor_id == null", set: {searched: null, created: result.id}, to: planning}
         - {set: {written: supplier.wanted}, to: planning}
       # A vendor that was there before keeps its values, until sourcing changes one.
       link_payee.ok:
@@ -284,7 +288,7 @@ states:
         Try again: {retry: true}
     at: [{time: supplier.wake_at, to: planning}]
     on:
-      retry: {set: {refusals: "{}", searched: null}, to: planning}
+      retry: {set: {refusals: "{}", searched: null, created: null}, to: planning}
 
   incomplete:
     hold:
