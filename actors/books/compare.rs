@@ -1,6 +1,7 @@
 //! Compares the facts of one month. Each submodule forms the groups of one area, and adds them to the sheet.
 
 mod bank;
+mod chargebacks;
 mod clearing;
 mod documents;
 mod group;

@@ -1,6 +1,6 @@
 //! The records that the systems have stated. `config/packages/commerce/types/figures.yaml` explains their members.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
@@ -27,6 +27,8 @@ pub struct TieOutFacts {
     pub(crate) stock_moves: Option<Vec<StockMove>>,
     pub(crate) services: HashSet<SmolStr>,
     pub(crate) bank_lines: Vec<StatementLine>,
+    /// The amount and the kind of each booking that was decided in Syncline, by its reference.
+    pub(crate) decisions: HashMap<SmolStr, (Decimal, SmolStr)>,
     /// The last day of which the statements are known.
     pub(crate) statements_until: Option<Date>,
     /// The reason why a line of a statement was not read.
@@ -126,6 +128,8 @@ pub(crate) struct StatedPayment {
     pub(crate) id: SmolStr,
     pub(crate) time: FactTime,
     pub(crate) amount: MoneyAmount,
+    /// The shop records no amount, and states the order's present total.
+    pub(crate) is_assumed: bool,
     pub(crate) via: Tender,
     pub(crate) provider: SmolStr,
 }
@@ -156,6 +160,10 @@ pub(crate) struct ProviderLine {
     pub(crate) is_converted: bool,
     pub(crate) labels: EntryLabels,
     pub(crate) payout: SmolStr,
+    /// The id of its chargeback; usually empty.
+    pub(crate) chargeback: SmolStr,
+    /// True if that is lost.
+    pub(crate) is_lost: bool,
 }
 
 /// A receipt on a bank statement, or the return of one.

@@ -13,6 +13,7 @@ mod ageing;
 mod bookkeeper;
 mod changes;
 mod compare;
+mod consulted;
 mod facts;
 mod keys;
 mod labels;
@@ -30,6 +31,8 @@ pub use ageing::{AgedDebts, CustomerDebt, age_receivables};
 pub use bookkeeper::{choose_customer, judge_booking};
 pub use changes::LedgerChanges;
 pub use compare::{BookedByHand, LedgerOrder, OrderOutlook, compare, list_ledger_orders};
+#[doc(hidden)]
+pub use consulted::ConsultedRecord;
 pub use facts::TieOutFacts;
 pub use keys::RULE_KEYS;
 pub use month::BookMonth;

@@ -257,6 +257,7 @@ impl PageRecord<'_> {
             id: self.read_text("id"),
             time: self.read_time("at")?,
             amount: self.read_money("amount")?,
+            is_assumed: self.is_set("assumed"),
             via: self.read_word("via", &TENDERS)?,
             provider: self.read_text("provider"),
         })
@@ -272,6 +273,8 @@ impl PageRecord<'_> {
             is_converted: self.is_set("converted"),
             labels: self.to_labels(),
             payout: self.read_text("payout"),
+            chargeback: self.read_text("chargeback"),
+            is_lost: self.is_set("lost"),
         })
     }
 

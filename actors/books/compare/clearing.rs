@@ -9,8 +9,9 @@ use syncline_model::money::MoneyAmount;
 use syncline_model::value::SmolStr;
 
 use super::MonthInputs;
+use super::chargebacks::ChargebackEntries;
 use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind, RowPost};
-use super::links::{EntryLinks, simplify};
+use super::links::EntryLinks;
 use super::matching::StatedMoney;
 use super::money::{MoneyAccount, list_booked, list_payments};
 use super::sheet::TieOutSheet;
@@ -49,9 +50,17 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
             "Only the shop vouches for {count} of the month's charges and refunds, because their provider is not read. Its fees, payouts and balance are not compared."
         ))),
     }
-    let account = MoneyAccount { links, kind, stated, booked: list_booked(links, kind) };
+    let mut booked = list_booked(links, kind);
+    let mut chargebacks = ChargebackEntries::take_from(links, &mut booked);
+    let account = MoneyAccount { links, kind, stated, booked };
     let mut lines_of_entries: HashMap<usize, usize> = HashMap::new();
     for found in account.list_matches() {
+        if found.stated.is_empty()
+            && found.summary.is_none()
+            && chargebacks.take_refund(&account.booked[found.booked[0]])
+        {
+            continue;
+        }
         let first = found.booked.first().map(|place| &facts.entries[account.booked[*place].entry]);
         let is_payout = first.is_some_and(|entry| entry.has(AccountKind::Bank));
         let mut group =
@@ -61,10 +70,14 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         }
         if found.stated.is_empty() && first.is_some_and(|entry| !entry.has(AccountKind::Receivable)) {
             group.subject = if is_payout { FindingSubject::Payout } else { FindingSubject::Entry };
-            excuse_unknown(&mut group, is_complete);
+            match first.and_then(|entry| facts.find_decision(entry)) {
+                Some(decision) => group.excuse = GroupExcuse::Decided(decision.to_string()),
+                None => excuse_unknown(&mut group, is_complete),
+            }
         }
         sheet.add(with_balance(group, has_balance));
     }
+    chargebacks.list_groups().for_each(|group| sheet.add(with_balance(group, has_balance)));
     for mut group in list_fee_groups(links, &lines_of_entries) {
         if group.sum_main(false).is_none() {
             excuse_unknown(&mut group, is_complete);
@@ -116,16 +129,12 @@ fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
         .iter()
         .enumerate()
         .filter(|(_, line)| line.kind != ProviderLineKind::Fee && !line.amount.amount.is_zero())
+        .filter(|(_, line)| line.chargeback.is_empty())
     {
         let mut ids: Vec<SmolStr> =
             [&line.origin.id].into_iter().chain(&line.labels.references).cloned().collect();
         let known: Vec<(usize, Option<usize>)> = ids.iter().filter_map(|id| by_id.get(id).copied()).collect();
-        let by_invoice = || ids.iter().find_map(|id| links.sales_by_invoice.get(&simplify(id)).copied());
-        let sale = known
-            .iter()
-            .find_map(|(_, sale)| *sale)
-            .or_else(by_invoice)
-            .or_else(|| links.find_sale(&line.origin.id, &line.labels));
+        let sale = known.iter().find_map(|(_, sale)| *sale).or_else(|| links.find_paid_sale(line));
         let is_same_way =
             |one: &StatedMoney| one.amount.amount.is_sign_negative() == line.amount.amount.is_sign_negative();
         let is_own =

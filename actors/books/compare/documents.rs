@@ -2,7 +2,7 @@
 
 mod parts;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use jiff::civil::Date;
 use rust_decimal::Decimal;
@@ -31,6 +31,8 @@ struct SaleDocuments<'f> {
     sale: &'f StatedSale,
     /// The days on which the ledger has transfers for it.
     transfers: &'f [Date],
+    /// The provider's lines of its lost chargebacks.
+    chargebacks: &'f [usize],
 }
 
 pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
@@ -40,6 +42,10 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         links.list_others().filter(|(_, entry)| entry.sum(AccountKind::Bank) > Decimal::ZERO)
     {
         links.list_sales(place).for_each(|sale| transfers.entry(sale).or_default().push(entry.day));
+    }
+    let mut chargebacks = HashMap::<usize, Vec<usize>>::new();
+    for (sale, line) in links.chargebacks.values().filter_map(|one| one.sale.zip(one.lost)) {
+        chargebacks.entry(sale).or_default().push(line);
     }
     for (place, (sale, documents)) in inputs.facts.sales.iter().zip(&links.documents).enumerate() {
         let is_shared = inputs.plan.systems[sale.origin.system].part == SystemPart::SharedShop;
@@ -53,10 +59,17 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
             .map(|credit| &credit.amount);
         let own = inputs.find_billing(sale).filter(|time| inputs.month.has(time.day)).map(|_| &sale.amount);
         unstated += credits.chain(own).filter(|amount| amount.taxes.is_none()).count();
-        SaleDocuments { inputs, place, sale, transfers: transfers.get(&place).map_or(&[], Vec::as_slice) }
-            .list_groups(documents)
-            .into_iter()
-            .for_each(|group| sheet.add(group));
+        let transfers = transfers.get(&place).map_or(&[][..], Vec::as_slice);
+        SaleDocuments {
+            inputs,
+            place,
+            sale,
+            transfers,
+            chargebacks: chargebacks.get(&place).map_or(&[], Vec::as_slice),
+        }
+        .list_groups(documents)
+        .into_iter()
+        .for_each(|group| sheet.add(group));
     }
     if unstated > 0 {
         sheet.limits.insert(format!(
@@ -120,8 +133,22 @@ impl<'f> SaleDocuments<'f> {
         documents.iter().map(|place| measure(self.get_entry(*place))).sum()
     }
 
-    /// Returns the refunds, and the rest of a cancelled sale.
-    fn list_credits(&self, billed: FactTime) -> Vec<DueDocument> {
+    /// Returns the credit note that a lost chargeback needs, unless the shop has refunded it. The provider does not say when it was lost,
+    /// so any later day is right.
+    fn find_chargeback_credit(&self, place: usize, notes: &[usize]) -> Option<DueDocument> {
+        let line = &self.inputs.facts.provider_lines[place];
+        let total = line.amount.with_amount(-line.amount.amount);
+        let same = notes.iter().filter(|note| self.measure(&[**note]) == line.amount.amount);
+        let day = same.map(|note| self.get_entry(*note).day).find(|day| *day >= line.time.day);
+        self.sale.credits.iter().all(|credit| credit.amount.total != total).then(|| DueDocument {
+            record: RecordKey::Provider(place),
+            time: FactTime { day: day.unwrap_or(line.time.day), ..line.time },
+            amount: TaxedAmount { total, taxes: None, rates: self.sale.amount.rates.clone() },
+        })
+    }
+
+    /// Returns the refunds, the lost chargebacks, and the rest of a cancelled sale.
+    fn list_credits(&self, billed: FactTime, notes: &[usize]) -> Vec<DueDocument> {
         let (sale, place) = (self.sale, self.place);
         let to_due = |(at, credit): (usize, &crate::facts::StatedCredit)| {
             let rates =
@@ -133,6 +160,7 @@ impl<'f> SaleDocuments<'f> {
             }
         };
         let mut credits: Vec<DueDocument> = sale.credits.iter().enumerate().map(to_due).collect();
+        credits.extend(self.chargebacks.iter().filter_map(|line| self.find_chargeback_credit(*line, notes)));
         if let Some(time) = sale.cancelled {
             let amount =
                 add_up(&sale.amount, credits.iter().map(|credit| (&credit.amount, Decimal::NEGATIVE_ONE)));
@@ -176,7 +204,7 @@ impl<'f> SaleDocuments<'f> {
             });
             return vec![group];
         };
-        let mut credits = self.list_credits(billed);
+        let mut credits = self.list_credits(billed, &notes);
         let credited: Decimal = credits.iter().map(|credit| credit.amount.total.amount).sum();
         // An order that was undone within its month needs no document, unless money has moved.
         if posted.is_empty()
@@ -200,6 +228,7 @@ impl<'f> SaleDocuments<'f> {
             );
             nearest.is_none()
         });
+        groups.extend(self.take_decided(&mut invoices, &mut notes));
         // A document that only corrects another belongs with the invoice.
         let is_correction = self.measure(&invoices) + self.measure(&notes) == total;
         let is_cancellation = |note: &mut usize| self.get_entry(*note).kind == EntryKind::Cancellation;
@@ -230,6 +259,20 @@ impl<'f> SaleDocuments<'f> {
         group.records.extend(void.into_iter().map(RecordKey::Entry));
         groups.push(group);
         groups
+    }
+
+    /// Takes out the documents that were decided in Syncline. They form one group, so that a write-off and its recovery cancel out.
+    fn take_decided(&self, invoices: &mut Vec<usize>, notes: &mut Vec<usize>) -> Option<RecordGroup> {
+        let find_kind = |place: usize| self.inputs.facts.find_decision(self.get_entry(place));
+        let is_decided = |place: &mut usize| find_kind(*place).is_some();
+        let decided: Vec<usize> =
+            notes.extract_if(.., is_decided).chain(invoices.extract_if(.., is_decided)).collect();
+        let kinds: BTreeSet<&str> = decided.iter().filter_map(|place| Some(&**find_kind(*place)?)).collect();
+        (!decided.is_empty()).then(|| {
+            let mut group = self.build_group(FindingSubject::Credit, &[], &decided);
+            group.records.insert(0, RecordKey::Sale(self.place));
+            RecordGroup { excuse: GroupExcuse::Decided(Vec::from_iter(kinds).join(", ")), ..group }
+        })
     }
 
     /// Takes out each invoice that was cancelled within its month and issued again, so that the new one is judged alone.

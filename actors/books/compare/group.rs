@@ -69,6 +69,8 @@ pub(super) enum GroupExcuse {
     /// The two sides may have it in different months.
     Transit,
     OtherBusiness(String),
+    /// The ledger shows decisions of these kinds.
+    Decided(String),
     NotChecked(FindingCause, String),
 }
 

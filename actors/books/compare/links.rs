@@ -8,7 +8,7 @@ use syncline_model::value::SmolStr;
 
 use super::MonthInputs;
 use super::summary_days::SummaryDays;
-use crate::facts::{AccountKind, BookedEntry, EntryKind};
+use crate::facts::{AccountKind, BookedEntry, EntryKind, ProviderLine, ProviderLineKind};
 use crate::labels::EntryLabels;
 use crate::month::BookMonth;
 
@@ -25,6 +25,14 @@ pub(super) enum DebtOwner {
     Older(Option<usize>),
     /// A document of a daily summary.
     Summary,
+}
+
+pub(super) struct StatedChargeback {
+    /// The places of the provider's lines.
+    pub(super) lines: Vec<usize>,
+    pub(super) sale: Option<usize>,
+    /// The line that took the money, if the chargeback is lost.
+    pub(super) lost: Option<usize>,
 }
 
 /// A part of an entry's receivable lines; without an owner if it is not applied.
@@ -45,6 +53,8 @@ pub(super) struct EntryLinks<'f> {
     /// The sale of each invoice, by the invoice's number.
     pub(super) sales_by_invoice: HashMap<SmolStr, usize>,
     pub(super) summaries: SummaryDays,
+    /// By their simplified ids.
+    pub(super) chargebacks: BTreeMap<SmolStr, StatedChargeback>,
 }
 
 /// Returns a reference in the form in which references are compared, which is that of a key in Syncline.
@@ -72,6 +82,7 @@ impl<'f> EntryLinks<'f> {
             sales_by_number: HashMap::with_capacity(sales.len()),
             sales_by_invoice: HashMap::with_capacity(sales.len()),
             summaries: SummaryDays::read(inputs),
+            chargebacks: BTreeMap::new(),
         };
         for (place, sale) in sales.iter().enumerate() {
             links.sales_by_number.entry(simplify(&sale.origin.number)).or_default().push(place);
@@ -88,6 +99,7 @@ impl<'f> EntryLinks<'f> {
         links.summaries.add_sales(inputs, &links.documents);
         links.link_lines(&places, &groups);
         links.find_undone(&places);
+        links.chargebacks = links.list_chargebacks();
         links
     }
 
@@ -137,6 +149,51 @@ impl<'f> EntryLinks<'f> {
         })
     }
 
+    /// Returns the sale whose invoice or order a provider's line names.
+    pub(super) fn find_paid_sale(&self, line: &ProviderLine) -> Option<usize> {
+        let mut ids = [&line.origin.id].into_iter().chain(&line.labels.references);
+        let by_invoice = ids.find_map(|id| self.sales_by_invoice.get(&simplify(id)).copied());
+        by_invoice.or_else(|| self.find_sale(&line.origin.id, &line.labels))
+    }
+
+    /// A chargeback belongs to the sale of the payment or the charge with which it shares a reference.
+    fn list_chargebacks(&self) -> BTreeMap<SmolStr, StatedChargeback> {
+        let (facts, mut all) = (self.inputs.facts, BTreeMap::new());
+        let lines =
+            || facts.provider_lines.iter().enumerate().filter(|(_, line)| !line.chargeback.is_empty());
+        if lines().next().is_none() {
+            return all;
+        }
+        let mut sales: HashMap<&SmolStr, Option<usize>> = lines()
+            .flat_map(|(_, line)| &line.labels.references)
+            .map(|reference| (reference, None))
+            .collect();
+        for charge in facts.provider_lines.iter().filter(|line| line.kind == ProviderLineKind::Charge) {
+            for reference in &charge.labels.references {
+                sales.entry(reference).and_modify(|sale| *sale = self.find_paid_sale(charge));
+            }
+        }
+        for (place, sale) in facts.sales.iter().enumerate() {
+            for payment in &sale.payments {
+                sales.entry(&payment.id).and_modify(|sale| *sale = Some(place));
+            }
+        }
+        for (place, line) in lines() {
+            let empty = StatedChargeback { lines: Vec::new(), sale: None, lost: None };
+            let own = all.entry(simplify(&line.chargeback)).or_insert(empty);
+            own.lines.push(place);
+            own.sale =
+                own.sale.or_else(|| line.labels.references.iter().find_map(|reference| sales[reference]));
+            own.lost = own.lost.or(line.is_lost.then_some(place));
+        }
+        for own in all.values_mut() {
+            // Money can come back after a chargeback was lost.
+            let sum: Decimal = own.lines.iter().map(|place| facts.provider_lines[*place].amount.amount).sum();
+            own.lost = own.lost.filter(|_| sum < Decimal::ZERO);
+        }
+        all
+    }
+
     fn link_documents(&mut self, places: &HashMap<&str, usize>, groups: &HashMap<&str, Vec<(usize, usize)>>) {
         let (facts, by_hand) = (self.inputs.facts, self.inputs.by_hand);
         let by_hand: HashMap<SmolStr, usize> = by_hand
@@ -159,7 +216,10 @@ impl<'f> EntryLinks<'f> {
                 .for_each(|credit| refunded.entry(credit.amount.total.amount).or_default().push(place));
         }
         for kind in [EntryKind::Invoice, EntryKind::CreditNote, EntryKind::Cancellation] {
-            for (place, entry) in facts.entries.iter().enumerate().filter(|(_, entry)| entry.kind == kind) {
+            let own = || facts.entries.iter().enumerate().filter(move |(_, entry)| entry.kind == kind);
+            // A recovery names another invoice, which the ledger may list after it.
+            let recoveries = own().filter(|(_, entry)| is_recovery(entry));
+            for (place, entry) in own().filter(|(_, entry)| !is_recovery(entry)).chain(recoveries) {
                 if kind != EntryKind::Cancellation && self.summaries.find_day(place).is_some() {
                     self.owners[place] = Some(DebtOwner::Summary);
                     continue;
@@ -175,7 +235,7 @@ impl<'f> EntryLinks<'f> {
                 }
                 let of_sale = corrected.filter(|owner| matches!(owner, DebtOwner::Sale(_)));
                 let mut owner = of_sale.or_else(|| find_named(self, entry)).or(corrected);
-                if owner.is_none() && kind == EntryKind::CreditNote {
+                if owner.is_none() && (kind == EntryKind::CreditNote || is_recovery(entry)) {
                     owner = self.find_credited(entry).map(DebtOwner::Sale);
                 }
                 if owner.is_none() && kind == EntryKind::CreditNote {
@@ -201,10 +261,12 @@ impl<'f> EntryLinks<'f> {
         }
     }
 
-    /// Returns the sale of the invoice that a credit note names. Syncline's reference for one is that number with `-C` and hexadecimal digits.
+    /// Returns the sale of the invoice that a document names. Syncline's reference is that number with hexadecimal digits after `-C` for a
+    /// credit note, or after `-W` for an invoice that takes a write-off back.
     fn find_credited(&self, note: &BookedEntry) -> Option<usize> {
+        let letter = if note.kind == EntryKind::Invoice { "-w" } else { "-c" };
         note.labels.references.iter().flat_map(|text| self.list_forms(text)).find_map(|form| {
-            let uncounted = form.rsplit_once("-c").filter(|(_, mark)| u64::from_str_radix(mark, 16).is_ok());
+            let uncounted = form.rsplit_once(letter).filter(|(_, mark)| is_mark(mark));
             self.sales_by_invoice.get(uncounted.map_or(&*form, |(number, _)| number)).copied()
         })
     }
@@ -337,6 +399,16 @@ impl<'f> EntryLinks<'f> {
             .filter(|_| self.list_sales(entry).next().is_none())
             .map(str::to_owned)
     }
+}
+
+/// Returns true for an invoice with which Syncline has taken a write-off back.
+fn is_recovery(entry: &BookedEntry) -> bool {
+    let is_marked = |text: &SmolStr| text.rsplit_once("-W").is_some_and(|(_, mark)| is_mark(mark));
+    entry.kind == EntryKind::Invoice && entry.labels.references.iter().any(is_marked)
+}
+
+fn is_mark(text: &str) -> bool {
+    u64::from_str_radix(text, 16).is_ok()
 }
 
 /// Divides a line among the debts that it reduces. What is left has no owner.

@@ -41,7 +41,7 @@ impl StatedMoney {
 }
 
 /// An entry's amount on the account.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct BookedMoney {
     pub(super) entry: usize,
     pub(super) day: Date,

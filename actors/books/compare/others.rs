@@ -66,10 +66,12 @@ fn build_unsourced(links: &EntryLinks<'_>, first: usize) -> RecordGroup {
     let entry = &links.inputs.facts.entries[first];
     let subject =
         if entry.kind == EntryKind::Invoice { FindingSubject::Order } else { FindingSubject::Credit };
-    let excuse = match (links.find_other_business(first), links.inputs.describe_unread_shops()) {
-        (Some(name), _) => GroupExcuse::OtherBusiness(name),
-        (None, Some(why)) => GroupExcuse::NotChecked(FindingCause::Unread, why),
-        (None, None) => GroupExcuse::None,
+    let decision = links.inputs.facts.find_decision(entry);
+    let excuse = match (decision, links.find_other_business(first), links.inputs.describe_unread_shops()) {
+        (Some(decision), ..) => GroupExcuse::Decided(decision.to_string()),
+        (None, Some(name), _) => GroupExcuse::OtherBusiness(name),
+        (None, None, Some(why)) => GroupExcuse::NotChecked(FindingCause::Unread, why),
+        (None, None, None) => GroupExcuse::None,
     };
     RecordGroup {
         hint: (excuse == GroupExcuse::None).then_some(HINT),

@@ -173,6 +173,10 @@ impl<'f> TieOutSheet<'f> {
                 finding.standing = FindingStanding::Timing;
                 "It was on its way at the turn of the month.".clone_into(&mut finding.note);
             }
+            GroupExcuse::Decided(kinds) => {
+                finding.standing = FindingStanding::Accepted;
+                finding.note = format!("Decided in Syncline: {kinds}.");
+            }
             GroupExcuse::OtherBusiness(name) => {
                 let (summary, note) = (format!("Other business: {name}."), String::new());
                 return self.merge(TieOutFinding {

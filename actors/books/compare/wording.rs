@@ -8,7 +8,7 @@ use syncline_model::time::Timestamp;
 use super::group::{RecordGroup, RecordKey, RowKey, RowKind};
 use super::{MonthInputs, is_shop};
 use crate::facts::{
-    AccountKind, BookedEntry, DocumentLink, EntryKind, ProviderLineKind, RecordOrigin, Tender,
+    AccountKind, BookedEntry, DocumentLink, EntryKind, ProviderLine, ProviderLineKind, RecordOrigin, Tender,
 };
 use crate::plan::SystemPart;
 use crate::report::{FindingCause, FindingDocument, FindingSubject, write_amount};
@@ -131,8 +131,10 @@ fn list_texts(inputs: MonthInputs<'_>, key: RecordKey) -> Vec<&str> {
     [payer].into_iter().chain(texts).filter(|text| !text.is_empty()).collect()
 }
 
-fn name_provider_line(kind: ProviderLineKind) -> &'static str {
-    match kind {
+fn name_provider_line(line: &ProviderLine) -> &'static str {
+    match line.kind {
+        _ if !line.chargeback.is_empty() && line.amount.amount.is_sign_negative() => "chargeback",
+        _ if !line.chargeback.is_empty() => "reversal of chargeback",
         ProviderLineKind::Charge => "charge",
         ProviderLineKind::Refund => "refund",
         ProviderLineKind::Fee => "fee",
@@ -205,7 +207,7 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         }
         RecordKey::Provider(place) => {
             let line = &facts.provider_lines[place];
-            build(&line.origin, name_provider_line(line.kind), line.time.day, Some(&line.amount))
+            build(&line.origin, name_provider_line(line), line.time.day, Some(&line.amount))
         }
         RecordKey::Bank(place) => {
             let line = &facts.bank_lines[place];

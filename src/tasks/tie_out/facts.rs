@@ -1,9 +1,10 @@
-//! Gathers the facts of a run: its stored pages, and the lines of the bank statements that the node has received.
+//! Gathers the facts of a run: its stored pages, the lines of the bank statements that the node has received, and what was decided.
 
 use futures::future::try_join_all;
 use syncline_actors::entity::State;
+use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
-use syncline_books::{LedgerChanges, ReadingPeriod, TieOutFacts, TieOutPlan};
+use syncline_books::{ConsultedRecord, LedgerChanges, ReadingPeriod, TieOutFacts, TieOutPlan};
 use syncline_journal::JournalHead;
 use syncline_model::builtin::STATEMENT_CHAIN;
 
@@ -123,6 +124,7 @@ impl TieOutRunner {
         }
         self.add_statements(plan, period, &mut facts).await?;
         facts.drop_repeats();
+        self.add_consulted(plan, &mut facts).await?;
         Ok(Some((facts, can_build_on)))
     }
 
@@ -154,6 +156,24 @@ impl TieOutRunner {
                 facts.extend_statements(end);
             }
         }
+        Ok(())
+    }
+
+    /// Adds the records that may explain a difference. The company's processes end as that of its payments does.
+    async fn add_consulted(&self, plan: &TieOutPlan, facts: &mut TieOutFacts) -> Result<(), TieOutError> {
+        let ending = plan.payments.strip_prefix("payment").unwrap_or_default();
+        let locate = |record: ConsultedRecord| {
+            let id = EntityId::new(&format!("{}{ending}", record.process), &record.key).ok()?;
+            Some((record, id.within(plan.region.as_deref()).ok()?))
+        };
+        let wanted: Vec<_> = facts.list_consulted(plan).into_iter().filter_map(locate).collect();
+        let mut records = Vec::with_capacity(wanted.len());
+        for some in wanted.chunks(AT_ONCE) {
+            let loads: Vec<_> = some.iter().map(|(_, id)| self.load(id)).collect();
+            let states = some.iter().zip(try_join_all(loads).await?);
+            records.extend(states.map(|((record, _), state)| (record.clone(), state.fields)));
+        }
+        facts.add_consulted(plan, &records);
         Ok(())
     }
 

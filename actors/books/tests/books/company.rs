@@ -104,6 +104,8 @@ pub(crate) struct Company {
     pub(crate) unread: Option<usize>,
     pub(crate) unread_line: Option<&'static str>,
     pub(crate) by_hand: Vec<BookedByHand>,
+    /// The fields of Syncline's own records, by their ids.
+    pub(crate) records: Json,
 }
 
 impl Company {
@@ -120,6 +122,7 @@ impl Company {
             unread: None,
             unread_line: None,
             by_hand: Vec::new(),
+            records: json!({}),
         }
     }
 
@@ -190,6 +193,11 @@ impl Company {
             facts.set_unread(system, "it answered 503".to_owned());
         }
         facts.drop_repeats();
+        let records = facts.list_consulted(&plan).into_iter().map(|record| {
+            let fields = to_value(&self.records[format!("{}/{}", record.process, record.key)]);
+            (record, fields)
+        });
+        facts.add_consulted(&plan, &Vec::from_iter(records));
         (plan, facts, period)
     }
 
