@@ -8,8 +8,8 @@ use rust_decimal::Decimal;
 use syncline_model::value::Value;
 
 pub(crate) use self::letters::{
-    BookedRefund, CreditPurpose, CreditRequest, FirstReading, InvoiceStanding, IssuedInvoice, PaymentOffer,
-    ReleaseRequest, ReleasedPayment, StandingChange, TakenPayment,
+    BankDebit, BookedRefund, CreditPurpose, CreditRequest, FirstReading, InvoiceStanding, IssuedInvoice,
+    PaymentOffer, ReleaseRequest, ReleasedPayment, StandingChange, TakenDebit, TakenPayment,
 };
 pub(crate) use self::payment_letters::{
     ClaimedInvoices, OrderClaim, PaymentShare, ReceivedPayment, StatedPayout, UNKNOWN_PAYER,
@@ -131,6 +131,42 @@ impl Data for PaymentChannel {
 pub(crate) const BANK: Text = Text::new_static("bank");
 /// The account for money that a payment provider holds.
 pub(crate) const CLEARING: Text = Text::new_static("clearing");
+
+/// The account for money that a provider holds back during a chargeback.
+pub(crate) const DISPUTES: Text = Text::new_static("disputes");
+/// The account for gains and losses by a provider's exchange rates.
+pub(crate) const EXCHANGE: Text = Text::new_static("exchange");
+
+/// The input of `receivables.book_adjustment`.
+#[derive(Debug, Data)]
+pub(crate) struct ClearingAdjustment {
+    pub(crate) reference: Text,
+    pub(crate) date: Date,
+    /// Positive if it leaves the clearing account.
+    pub(crate) amount: Funds,
+    pub(crate) account: Text,
+    pub(crate) provider: Option<Text>,
+}
+
+/// A booking that no shop or provider reports, because it was decided here. The tie-out reads it.
+#[derive(Debug, PartialEq, Data)]
+pub(crate) struct DecidedBooking {
+    pub(crate) reference: Text,
+    pub(crate) amount: Funds,
+    pub(crate) kind: DecidedKind,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
+pub(crate) enum DecidedKind {
+    #[data(name = "credit note")]
+    CreditNote,
+    Discount,
+    #[data(name = "write-off")]
+    WriteOff,
+    Recovery,
+    #[data(name = "exchange difference")]
+    ExchangeDifference,
+}
 
 /// The input of `receivables.book_payment`.
 #[derive(Debug, Data)]

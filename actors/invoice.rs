@@ -3,7 +3,8 @@
 //!
 //! ```text
 //! new ─► reading ─┬► paying, reversing                        a payment comes or goes         invoice/payments.rs
-//!          ▲      ├► crediting                                a credit note is due            invoice/credits.rs
+//!          ▲      ├► recovering                               a write-off is taken back       invoice/recoveries.rs
+//!          │      ├► crediting                                a credit note is due            invoice/credits.rs
 //!          │      ├► paying_back, booking_refund, refund_due  the customer is owed money      invoice/refunds.rs
 //!          │      ├► linking, awaiting_debit, open, overdue   the customer owes money         invoice/collection.rs
 //!          │      └► settled ─► closed
@@ -21,6 +22,7 @@ mod messages;
 mod parts;
 mod payments;
 mod readings;
+mod recoveries;
 mod refunds;
 
 use std::collections::BTreeMap;
@@ -39,8 +41,8 @@ use self::messages::{InvoiceAnswer, InvoiceCall, InvoiceDue, InvoiceMessage, Inv
 use self::payments::{OfferedPayment, PaymentRelease};
 use self::refunds::RefundBooking;
 use crate::commerce::{
-    BookedPayment, CreditRequest, ErpInvoice, InvoiceStanding, IssuedInvoice, PostedLines, StandingChange,
-    TaxPart,
+    BankDebit, BookedPayment, CreditRequest, DecidedBooking, ErpInvoice, InvoiceStanding, IssuedInvoice,
+    PostedLines, StandingChange, TaxPart,
 };
 use crate::rules::data::Named as _;
 use crate::rules::{
@@ -110,6 +112,14 @@ pub(crate) struct Invoice {
     credited: Vec<TaxPart>,
     /// The part of `credited` that is a bad debt.
     written_off: Option<Funds>,
+    /// Its parts.
+    #[data(sparse)]
+    write_offs: Vec<TaxPart>,
+    /// The parts of the further invoices that have taken some of it back.
+    #[data(sparse)]
+    recovered: Vec<TaxPart>,
+    #[data(sparse)]
+    decided: Vec<DecidedBooking>,
     /// The quantities that people have credited, by the place of their line.
     #[data(sparse)]
     lines_credited: BTreeMap<Text, Decimal>,
@@ -126,6 +136,11 @@ pub(crate) struct Invoice {
     refunded_on: Option<Date>,
     /// The day of a refund by transfer, as a person has entered it.
     transferred_on: Option<Date>,
+    /// The line of the bank statement whose refund is being booked.
+    bank_debit: Option<BankDebit>,
+    /// The refunds that were booked on a person's word, and that no statement has shown yet.
+    #[data(sparse)]
+    transfers: Vec<Funds>,
     /// The amount of credit notes that was left on the customer's account.
     on_account: Option<Funds>,
     /// Refunds that were booked on the provider's word, and that the shop may still report.
@@ -160,6 +175,7 @@ pub(crate) enum InvoiceStatus {
     OtherInvoice,
     Paying,
     PaymentRefused,
+    Recovering,
     Reversing,
     NotReversed,
     CheckingReversal,
@@ -185,7 +201,7 @@ pub(crate) enum InvoiceStatus {
 use InvoiceStatus::{
     AwaitingDebit, BookingRefund, CheckingReversal, Closed, CreditRefused, Crediting, Debiting, Disputed,
     Linking, Miscredited, New, NoLink, NotReversed, Open, OtherInvoice, Overdue, Paying, PayingBack,
-    PaymentRefused, Reading, RefundDue, Reminding, Reversing, Settled, Unpaid, Unreadable,
+    PaymentRefused, Reading, Recovering, RefundDue, Reminding, Reversing, Settled, Unpaid, Unreadable,
 };
 
 impl InvoiceStatus {
@@ -212,11 +228,17 @@ impl Rules for Invoice {
     type Answer = InvoiceAnswer;
 
     fn must_wait(status: InvoiceStatus, message: &InvoiceMessage) -> bool {
-        use InvoiceMessage::{Credit, CreditDue, Dispute, Pay, Release, WriteOff};
+        use InvoiceMessage::{Credit, CreditDue, Debited, Dispute, Pay, Release, WriteOff};
         !status.rests()
             && matches!(
                 message,
-                Pay(_) | Release(_) | CreditDue(_) | Credit(_) | WriteOff { .. } | Dispute { .. }
+                Pay(_)
+                    | Debited(_)
+                    | Release(_)
+                    | CreditDue(_)
+                    | Credit(_)
+                    | WriteOff { .. }
+                    | Dispute { .. }
             )
     }
 
@@ -243,6 +265,7 @@ impl Rules for Invoice {
             Message::Pay(offer) if self.is_other(&offer.id) => payments::decline_other_invoice(turn)?,
             Message::Pay(offer) => Next::Enter(self.note_offer(offer, turn)?),
             Message::Release(request) => Next::Enter(self.note_release(request.amount, turn)?),
+            Message::Debited(debit) => self.take_debit(debit, turn)?,
             Message::CreditDue(_)
             | Message::Credit(_)
             | Message::WriteOff { .. }
@@ -281,7 +304,10 @@ impl Rules for Invoice {
             }
 
             Outcome::BookPayment(Done(())) if status == Paying => self.finish_payment(turn)?,
-            Outcome::BookPayment(Failed(why)) if status == Paying => {
+            Outcome::Recover(Done(further)) if status == Recovering => self.finish_recovery(further, turn)?,
+            Outcome::BookPayment(Failed(why)) | Outcome::Recover(Failed(why))
+                if matches!(status, Paying | Recovering) =>
+            {
                 self.has_leftover |= turn.has_leftover;
                 self.hold(PaymentRefused, given::describe_refusal(turn, &why)?)
             }
@@ -292,7 +318,9 @@ impl Rules for Invoice {
 
             Outcome::WriteCredit(Done(note)) if status == Crediting => self.check_credit_note(&note, turn)?,
             // It exists even if a person has moved the invoice on meanwhile.
-            Outcome::WriteCredit(Done(note)) => return self.record_credit_note(&note).map(|()| Next::Stay),
+            Outcome::WriteCredit(Done(note)) => {
+                return self.record_credit_note(&note, turn).map(|()| Next::Stay);
+            }
             Outcome::WriteCredit(Failed(why)) if status == Crediting => {
                 self.hold(CreditRefused, given::describe_refusal(turn, &why)?)
             }
@@ -315,6 +343,7 @@ impl Rules for Invoice {
 
             Outcome::Read(_)
             | Outcome::BookPayment(_)
+            | Outcome::Recover(_)
             | Outcome::ReversePayment(_)
             | Outcome::WriteCredit(_)
             | Outcome::PayBack(_)
@@ -346,7 +375,7 @@ impl Rules for Invoice {
             return Ok(Next::OutOfTurn);
         }
         Ok(Next::Enter(match answer {
-            Answer::Retry if status == PaymentRefused => Paying,
+            Answer::Retry if status == PaymentRefused && self.find_payable()?.is_positive() => Paying,
             Answer::Retry if status == NoLink => self.do_without_link(turn)?,
             Answer::Retry if status == Disputed => self.reject_dispute(turn)?,
             Answer::Retry if status == Unpaid => self.wait_again(turn)?,
@@ -368,6 +397,7 @@ impl Rules for Invoice {
         let call = match status {
             Reading | CheckingReversal | Reminding | Debiting => self.build_reading(turn)?,
             Paying => self.build_payment()?,
+            Recovering => self.build_recovery(turn)?,
             Reversing => self.build_reversal()?,
             Crediting => self.build_credit_note(turn)?,
             PayingBack => self.build_pay_back(turn)?,

@@ -211,7 +211,8 @@ impl Order {
     }
 
     /// A hold stays open unless the report has changed in more than its time.
-    fn take_report(&mut self, report: Kept<OrderReport>, turn: &OrderTurn<'_, '_>) -> Moved {
+    fn take_report(&mut self, mut report: Kept<OrderReport>, turn: &OrderTurn<'_, '_>) -> Moved {
+        report::keep_first_amounts(&mut report, &self.report);
         let is_news =
             matches!(turn.status, Held | Refused | Asking) && given::is_news(turn, &report, &self.report)?;
         (self.report, self.found) = (report, None);

@@ -5,15 +5,17 @@
 //! new ─► finding ─► checking ─► offering ─► applied ─► closed
 //!  │        └► claiming, expecting, recalling, suggesting ─► unapplied     it looks further
 //!  ├► finding_payout ─► telling_payout ─► paid_out                         it is a provider's payout
-//!  └► withdrawn                                                            it takes a payment back
+//!  └► settling ─► withdrawn                                                it is a refund, or takes a payment back
 //!
-//! applied ─► releasing, contested, awaiting_credit, awaiting_refund        it is unapplied, disputed or refunded
+//! applied ─► releasing, moving, contested, awaiting_credit, awaiting_refund    it is unapplied, disputed or refunded
 //! ```
 //! Nearly every input changes a few fields and then calls [`Payment::advance`], which finds the next thing to do.
 //! `config/packages/order-to-cash/processes/payment.yaml` has the holds, deadlines and texts.
 #![warn(clippy::wildcard_enum_match_arm)]
 
 mod calls;
+mod chargebacks;
+mod debits;
 mod given;
 mod inputs;
 mod lost;
@@ -28,8 +30,8 @@ use syncline_model::value::Value;
 
 use self::PaymentStatus::{
     Applied, AwaitingCredit, AwaitingRefund, BookingOnAccount, Checking, Claiming, Closed, Contested,
-    Expecting, Finding, FindingPayout, New, NotPaidBack, NotReleased, Offering, PaidOut, Recalling,
-    Releasing, ReportedTwice, Suggesting, TellingPayout, Unapplied, Uncovered, Withdrawn,
+    Expecting, Finding, FindingPayout, Moving, New, NotPaidBack, NotReleased, Offering, PaidOut, Recalling,
+    Releasing, ReportedTwice, Settling, Suggesting, TellingPayout, Unapplied, Uncovered, Withdrawn,
 };
 use self::calls::{PaymentCall, PaymentOutcome};
 use self::given::PaymentTrouble;
@@ -60,6 +62,8 @@ pub(crate) enum PaymentStatus {
     /// Waits for an invoice to give the money back.
     Releasing,
     NotReleased,
+    /// Books a chargeback's money off the clearing account, or back onto it.
+    Moving,
     Contested,
     /// Money has gone back, and its credit note should be on its way.
     AwaitingCredit,
@@ -67,6 +71,8 @@ pub(crate) enum PaymentStatus {
     /// A refund is booked, and the provider should report it.
     AwaitingRefund,
     NotPaidBack,
+    /// Waits for an invoice to say whether this debit is its refund.
+    Settling,
     Withdrawn,
     ReportedTwice,
     FindingPayout,
@@ -83,7 +89,7 @@ impl PaymentStatus {
             | NotPaidBack | PaidOut => true,
             New | Finding | Checking | Offering | Claiming | Recalling | Suggesting | BookingOnAccount
             | Releasing | NotReleased | Withdrawn | ReportedTwice | FindingPayout | TellingPayout
-            | Closed => false,
+            | Moving | Settling | Closed => false,
         }
     }
 }
@@ -92,7 +98,7 @@ impl Payment {
     /// Begins to look for what the money is for: when it has arrived, and when a person asks for another try.
     fn begin_search(&mut self, turn: &mut Turn<'_>) -> Ruled<Self> {
         if self.amount.is_negative() {
-            return Ok(Next::Enter(Withdrawn));
+            return Ok(self.offer_debit());
         }
         if self.payouts.is_some() {
             return self.look_for_payout(turn);
@@ -119,6 +125,10 @@ impl Payment {
         }
         if let Some(order) = self.order.take() {
             turn.call(&PaymentCall::TellOrder { order });
+        }
+        self.forget_decided();
+        if self.find_misplaced().is_some() {
+            return Ok(Next::Enter(Moving));
         }
         // A chargeback has a deadline, so it goes before the question of the invoice.
         if self.dispute.is_some() {
@@ -208,6 +218,9 @@ impl Rules for Payment {
             Message::Disputed(dispute) if self.is_known_dispute(&dispute) => Ok(Next::Stay),
             Message::Disputed(dispute) if status.is_at_rest() => self.take_dispute(dispute, turn),
 
+            Message::Debited(debit) => self.pass_debit(debit, turn),
+            Message::DebitTaken(answer) if status == Settling => self.take_debit_answer(&answer, turn),
+
             Message::Invoiced(_)
             | Message::Unapply { .. }
             | Message::Refunded(_)
@@ -215,6 +228,7 @@ impl Rules for Payment {
             | Message::RefundBooked(_)
             | Message::Disputed(_) => Ok(Next::Guarded),
             Message::Taken(_)
+            | Message::DebitTaken(_)
             | Message::PayerKnown { .. }
             | Message::Apply { .. }
             | Message::BookPayout { .. }
@@ -266,6 +280,11 @@ impl Rules for Payment {
                 Ok(Next::Enter(NotReleased))
             }
 
+            Outcome::MoveDisputed(CallEnd::Ok(())) => self.finish_move(turn),
+            Outcome::MoveDisputed(CallEnd::Failed(why)) => self.take_refused_move(why, turn),
+            Outcome::OfferDebit(CallEnd::Ok(receipt)) if receipt.is_ignored() => Ok(self.skip_creditor()),
+            Outcome::OfferDebit(CallEnd::Failed(_)) => Ok(self.skip_creditor()),
+
             Outcome::FindPayouts(CallEnd::Ok(found)) => self.take_payouts(found, turn),
             Outcome::TellPayout(CallEnd::Failed(_)) => self.skip_payout(turn),
             Outcome::ConfirmPayout(CallEnd::Ok(receipt)) if receipt.is_ignored() => {
@@ -278,6 +297,7 @@ impl Rules for Payment {
             Outcome::Claim(CallEnd::Ok(_))
             | Outcome::Recall(CallEnd::Ok(_))
             | Outcome::Offer(CallEnd::Ok(_))
+            | Outcome::OfferDebit(CallEnd::Ok(_))
             | Outcome::Release(CallEnd::Ok(_)) => Ok(Next::Stay),
             // The other failures open an exception.
             Outcome::FindInvoices(_)
@@ -286,6 +306,8 @@ impl Rules for Payment {
             | Outcome::Claim(_)
             | Outcome::Recall(_)
             | Outcome::Offer(_)
+            | Outcome::OfferDebit(_)
+            | Outcome::MoveDisputed(_)
             | Outcome::BookOnAccount(_)
             | Outcome::Release(_)
             | Outcome::FindPayouts(_)
@@ -305,8 +327,11 @@ impl Rules for Payment {
             Due::Payer if status == Recalling => self.take_taught(Vec::new(), turn),
             Due::CreditNote if status == AwaitingCredit => Ok(Next::Enter(Uncovered)),
             Due::Refund if status == AwaitingRefund => Ok(Next::Enter(NotPaidBack)),
+            Due::Creditor if status == Settling => Ok(self.skip_creditor()),
             Due::End => Ok(Self::find_end(status).map_or(Next::OutOfTurn, Next::Enter)),
-            Due::Invoice | Due::Order | Due::Payer | Due::CreditNote | Due::Refund => Ok(Next::OutOfTurn),
+            Due::Invoice | Due::Order | Due::Payer | Due::CreditNote | Due::Refund | Due::Creditor => {
+                Ok(Next::OutOfTurn)
+            }
         }
     }
 
@@ -324,14 +349,17 @@ impl Rules for Payment {
                 self.dispute = None;
                 self.advance(turn)
             }
+            Answer::MoveAgain if status == Contested => self.move_again(turn),
             Answer::LeaveOnAccount if status == Unapplied => self.leave_on_account(turn),
             Answer::WriteCreditNote if status == Uncovered => self.ask_for_credit(turn),
             Answer::BookedByHand if matches!(status, Unapplied | Withdrawn) => self.settle_by_hand(turn),
             Answer::BookedByHand if matches!(status, Uncovered | NotPaidBack) => self.explain_by_hand(turn),
             Answer::BookedByHand if status == ReportedTwice => self.advance(turn),
-            Answer::Retry | Answer::LeaveOnAccount | Answer::WriteCreditNote | Answer::BookedByHand => {
-                Ok(Next::OutOfTurn)
-            }
+            Answer::Retry
+            | Answer::MoveAgain
+            | Answer::LeaveOnAccount
+            | Answer::WriteCreditNote
+            | Answer::BookedByHand => Ok(Next::OutOfTurn),
         }
     }
 
@@ -345,6 +373,8 @@ impl Rules for Payment {
             Suggesting => self.build_second_look(),
             BookingOnAccount => self.build_booking_on_account(turn)?,
             Releasing => self.build_release()?,
+            Moving => self.build_move(turn)?,
+            Settling => self.build_debit(turn)?,
             FindingPayout => PaymentCall::FindPayouts { amount: self.amount.clone(), date: self.date },
             TellingPayout => self.build_payout_letter()?,
             New | Expecting | Unapplied | Applied | NotReleased | Contested | AwaitingCredit | Uncovered

@@ -2,14 +2,15 @@
 //!
 //! ```text
 //! new ─► expected ─► summing ─► booking ─► matched
-//!           └► missing   └► unbooked
+//!           └► missing   └► unbooked  └► converted ─► adjusting ─► matched
 //! ```
 //! `config/packages/order-to-cash/processes/payout.yaml` has its holds and deadlines.
 #![warn(clippy::wildcard_enum_match_arm)]
 
 use jiff::civil::Date;
+use rust_decimal::Decimal;
 
-use crate::commerce::StatedPayout;
+use crate::commerce::{ClearingAdjustment, DecidedBooking, DecidedKind, EXCHANGE, StatedPayout};
 use crate::rules::{
     CallEnd, Data, Funds, GivenSignature, Incoming, Next, Outgoing, RuleResult, Ruled, Rules, Text, Turn,
     require,
@@ -25,6 +26,12 @@ pub(crate) struct Payout {
     fees: Option<Funds>,
     /// The lines that are neither payments nor fees, such as reserves.
     other: Option<Funds>,
+    /// The part of `gross` that the provider has converted from other currencies, at its own rates.
+    converted: Option<Funds>,
+    /// The amount that the clearing account has more for that part.
+    difference: Option<Funds>,
+    #[data(sparse)]
+    decided: Vec<DecidedBooking>,
     provider: Option<Text>,
     /// True if a shop or a person has said what its fees are.
     #[data(sparse)]
@@ -43,6 +50,8 @@ pub(crate) enum PayoutStatus {
     Summing,
     Unbooked,
     Booking,
+    Converted,
+    Adjusting,
     Failed,
     Matched,
     BookedByHand,
@@ -61,18 +70,23 @@ pub(crate) enum PayoutMessage {
     Confirm { date: Date },
     #[data(name = "payout.failed")]
     Failed { reason: Text },
+    /// A person says what the clearing account has for the converted lines.
+    #[data(name = "payout.adjust")]
+    Adjust { booked: Decimal },
 }
 
 #[derive(Debug, Outgoing)]
 pub(crate) enum PayoutCall {
     SumLines { id: Text, currency: Text, after: Option<Text> },
     BookPayout { reference: Text, date: Date, amount: Funds, fees: Funds, provider: Option<Text> },
+    BookDifference(ClearingAdjustment),
 }
 
 #[derive(Debug, Incoming)]
 pub(crate) enum PayoutOutcome {
     SumLines(CallEnd<PayoutPage>),
     BookPayout(CallEnd),
+    BookDifference(CallEnd),
 }
 
 /// The sums of one page of a payout's lines.
@@ -81,6 +95,7 @@ pub(crate) struct PayoutPage {
     gross: Funds,
     fees: Funds,
     other: Funds,
+    converted: Option<Funds>,
     provider: Option<Text>,
     next: Option<Text>,
 }
@@ -116,7 +131,8 @@ mod given {
 }
 
 use PayoutStatus::{
-    BookedByHand, Booking, Expected, Failed, GivenUp, Matched, Missing, New, Summing, Unbooked,
+    Adjusting, BookedByHand, Booking, Converted, Expected, Failed, GivenUp, Matched, Missing, New, Summing,
+    Unbooked,
 };
 
 impl Rules for Payout {
@@ -151,11 +167,20 @@ impl Rules for Payout {
                 self.date = Some(date);
                 self.read_lines(turn)
             }
-            PayoutMessage::Failed { reason } if !matches!(status, Summing | Booking) => {
+            PayoutMessage::Failed { reason } if !matches!(status, Summing | Booking | Adjusting) => {
                 self.reason = Some(reason);
                 Ok(Next::Enter(Failed))
             }
-            PayoutMessage::Received(_) | PayoutMessage::Confirm { .. } => Ok(Next::Guarded),
+            PayoutMessage::Adjust { booked } if status == Converted => {
+                let converted = require(self.converted.as_ref(), "converted")?;
+                let difference = Funds(converted.with(booked).exact()?).minus(converted)?;
+                let next = if difference.is_zero() { Matched } else { Adjusting };
+                (self.difference, self.reason) = (Some(difference), None);
+                Ok(Next::Enter(next))
+            }
+            PayoutMessage::Received(_) | PayoutMessage::Confirm { .. } | PayoutMessage::Adjust { .. } => {
+                Ok(Next::Guarded)
+            }
             PayoutMessage::Paid(_) | PayoutMessage::Failed { .. } => Ok(Next::OutOfTurn),
         }
     }
@@ -171,11 +196,32 @@ impl Rules for Payout {
                 self.add(page)?;
                 if self.next.is_some() { Ok(Next::Enter(Summing)) } else { self.check(turn) }
             }
-            PayoutOutcome::BookPayout(CallEnd::Ok(())) if status == Booking => Ok(Next::Enter(Matched)),
+            PayoutOutcome::BookPayout(CallEnd::Ok(())) if status == Booking && self.converted.is_none() => {
+                Ok(Next::Enter(Matched))
+            }
+            PayoutOutcome::BookPayout(CallEnd::Ok(())) if status == Booking => {
+                self.reason = None;
+                Ok(Next::Enter(Converted))
+            }
             PayoutOutcome::BookPayout(CallEnd::Failed(why)) if status == Booking => {
                 Ok(self.leave_unbooked(why))
             }
-            PayoutOutcome::SumLines(_) | PayoutOutcome::BookPayout(_) => Ok(Next::OutOfTurn),
+            PayoutOutcome::BookDifference(CallEnd::Ok(())) if status == Adjusting => {
+                let ClearingAdjustment { reference, amount, .. } = self.build_difference(turn)?;
+                self.decided.push(DecidedBooking {
+                    reference,
+                    amount,
+                    kind: DecidedKind::ExchangeDifference,
+                });
+                Ok(Next::Enter(Matched))
+            }
+            PayoutOutcome::BookDifference(CallEnd::Failed(why)) if status == Adjusting => {
+                self.reason = Some(why);
+                Ok(Next::Enter(Converted))
+            }
+            PayoutOutcome::SumLines(_) | PayoutOutcome::BookPayout(_) | PayoutOutcome::BookDifference(_) => {
+                Ok(Next::OutOfTurn)
+            }
         }
     }
 
@@ -195,6 +241,7 @@ impl Rules for Payout {
             }
             Answer::Retry | Answer::ReadAgain if status == Unbooked => self.read_lines(turn)?,
             Answer::BookedByHand if matches!(status, Missing | Unbooked) => Next::Enter(BookedByHand),
+            Answer::BookedByHand if status == Converted => Next::Enter(Matched),
             Answer::DealtWith if status == Failed => Next::Enter(GivenUp),
             Answer::KeepWaiting
             | Answer::ReadAgain
@@ -218,7 +265,10 @@ impl Rules for Payout {
                 fees: require(self.fees.clone(), "fees")?,
                 provider: self.provider.clone(),
             },
-            New | Expected | Missing | Unbooked | Failed | Matched | BookedByHand | GivenUp => return Ok(()),
+            Adjusting => PayoutCall::BookDifference(self.build_difference(turn)?),
+            New | Expected | Missing | Unbooked | Converted | Failed | Matched | BookedByHand | GivenUp => {
+                return Ok(());
+            }
         };
         turn.call(&call);
         Ok(())
@@ -247,6 +297,7 @@ impl Payout {
         }
         let zero = Some(amount.zero());
         (self.gross, self.fees, self.other, self.next) = (zero.clone(), zero.clone(), zero, None);
+        self.converted = None;
         Ok(Next::Enter(Summing))
     }
 
@@ -255,6 +306,9 @@ impl Payout {
             [(&mut self.gross, page.gross), (&mut self.fees, page.fees), (&mut self.other, page.other)]
         {
             *sum = Some(part.plus_all(&*sum)?);
+        }
+        if let Some(converted) = page.converted {
+            self.converted = Some(converted.plus_all(&self.converted)?);
         }
         self.provider = page.provider.or_else(|| self.provider.take());
         self.next = page.next;
@@ -273,6 +327,16 @@ impl Payout {
             given::describe_no_booking(turn, fees)?
         };
         Ok(self.leave_unbooked(reason))
+    }
+
+    fn build_difference(&self, turn: &Turn<'_>) -> RuleResult<ClearingAdjustment> {
+        Ok(ClearingAdjustment {
+            reference: format!("{}{}-X", given::prefix(turn)?, turn.key()).into(),
+            date: require(self.date, "date")?,
+            amount: require(self.difference.clone(), "difference")?,
+            account: EXCHANGE,
+            provider: self.provider.clone(),
+        })
     }
 
     fn leave_unbooked(&mut self, reason: Text) -> Next<PayoutStatus> {

@@ -3,7 +3,7 @@
 use jiff::civil::Date;
 use syncline_model::time::Timestamp;
 
-use super::{BookedPayment, CreditedGoods, ErpInvoice, PaymentChannel, PostedLines, TaxPart};
+use super::{BookedPayment, CreditedGoods, ErpInvoice, InvoiceMatch, PaymentChannel, PostedLines, TaxPart};
 use crate::rules::{Data, Funds, Kept, Text};
 
 /// `invoice.issued`: an order has issued or adopted an invoice.
@@ -84,6 +84,24 @@ pub(crate) struct TakenPayment {
     pub(crate) customer_id: Option<Text>,
     /// The reason why the invoice takes no more.
     pub(crate) why: Text,
+    /// A further invoice that was written for this money.
+    pub(crate) instead: Option<InvoiceMatch>,
+}
+
+/// `bank.debited`: money has left the bank account, and may be a refund that the receiver waits for.
+#[derive(Debug, Data)]
+pub(crate) struct BankDebit {
+    /// The id of its line's record, which gets the answer.
+    pub(crate) debit: Text,
+    /// Positive.
+    pub(crate) amount: Funds,
+    pub(crate) date: Date,
+}
+
+/// `bank.debit_taken`: the answer to a [`BankDebit`].
+#[derive(Debug, Data)]
+pub(crate) struct TakenDebit {
+    pub(crate) is_taken: bool,
 }
 
 /// `invoice.release`: a payment asks for its money back, because a person unapplies it.

@@ -36,6 +36,9 @@ pub(crate) struct ReceivedPayment {
     pub(crate) doubt: Option<Text>,
     /// The key of the payment that it takes back.
     pub(crate) returns: Option<Text>,
+    /// True for a debit that may be a refund which an invoice waits for.
+    #[data(sparse)]
+    pub(crate) may_be_refund: bool,
 }
 
 impl ReceivedPayment {
@@ -57,6 +60,7 @@ impl ReceivedPayment {
             payer_key: None,
             doubt: None,
             returns: None,
+            may_be_refund: false,
         }
     }
 }

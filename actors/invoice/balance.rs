@@ -66,8 +66,10 @@ impl Invoice {
             InvoiceStanding::Cancelled
         } else if erp.open.is_positive() {
             InvoiceStanding::Open
-        } else if self.find_written_off(erp)?.is_positive() {
+        } else if self.find_written_off(erp)?.compare(&self.sum_recovered(&erp.total)?)?.is_gt() {
             InvoiceStanding::WrittenOff
+        } else if !self.recovered.is_empty() {
+            InvoiceStanding::Paid
         } else if erp.total.is_positive() && self.find_credited(erp)?.compare(&erp.total)?.is_ge() {
             InvoiceStanding::Credited
         } else {

@@ -8,11 +8,14 @@ use super::given::{self, LineCredit};
 use super::messages::{CreditCommand, InvoiceCall, WrittenCreditNote};
 use super::refunds::choose_refund;
 use super::{Invoice, parts};
-use crate::commerce::{BookedPayment, CashDiscount, CreditPurpose, CreditRequest, PaymentChannel, TaxPart};
+use crate::commerce::{
+    BookedPayment, CashDiscount, CreditPurpose, CreditRequest, DecidedBooking, DecidedKind, PaymentChannel,
+    TaxPart,
+};
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// The number of digits of a fact's hash in a reference.
-const MARK_DIGITS: usize = 8;
+pub(super) const MARK_DIGITS: usize = 8;
 
 /// The fact for which the newest credit notes and refunds are booked.
 #[derive(Debug, Data)]
@@ -308,11 +311,22 @@ impl Invoice {
         })
     }
 
-    pub(super) fn record_credit_note(&mut self, note: &WrittenCreditNote) -> RuleResult<()> {
-        if self.wanted.as_ref().is_some_and(|wanted| wanted.purpose == Some(CreditPurpose::WriteOff)) {
+    pub(super) fn record_credit_note(&mut self, note: &WrittenCreditNote, turn: &Turn<'_>) -> RuleResult<()> {
+        let parts = require(self.credit_parts.as_deref(), "credit_parts")?;
+        let kind = self.wanted.as_ref().and_then(|wanted| match wanted.purpose {
+            Some(CreditPurpose::WriteOff) => Some(DecidedKind::WriteOff),
+            Some(CreditPurpose::Discount) => Some(DecidedKind::Discount),
+            None => (wanted.by_person || wanted.keeps.is_some()).then_some(DecidedKind::CreditNote),
+        });
+        if kind == Some(DecidedKind::WriteOff) {
             self.written_off = Some(self.credit()?.plus_all(&self.written_off)?);
+            self.write_offs.extend_from_slice(parts);
         }
-        self.credited.extend_from_slice(require(self.credit_parts.as_deref(), "credit_parts")?);
+        self.credited.extend_from_slice(parts);
+        if let Some(kind) = kind {
+            let (reference, amount) = (self.name_credit_note(turn)?, self.credit()?.clone());
+            self.decided.push(DecidedBooking { reference, amount, kind });
+        }
         self.credit_note_id = Some(note.id.clone());
         Ok(())
     }
@@ -323,7 +337,7 @@ impl Invoice {
         note: &WrittenCreditNote,
         turn: &mut Turn<'_>,
     ) -> RuleResult<InvoiceStatus> {
-        self.record_credit_note(note)?;
+        self.record_credit_note(note, turn)?;
         let credit = self.credit()?;
         let tax = credit.zero().plus_all(self.credit_parts()?.iter().map(|part| &part.tax))?;
         if note.total == *credit && note.tax == tax { self.settle_credit_note(turn) } else { Ok(Miscredited) }

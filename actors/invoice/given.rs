@@ -27,6 +27,7 @@ given! {
     fn prefix() -> Text;
     fn today() -> Date;
     fn can_reverse() -> bool;
+    fn can_recover() -> bool;
     fn can_refund_tax() -> bool;
     fn can_pay_back() -> bool;
     fn can_debit() -> bool;
@@ -51,6 +52,7 @@ given! {
     fn name_discount() -> Text;
     fn name_small_difference() -> Text;
     fn name_write_off(reason: &Text) -> Text;
+    fn name_recovery(number: &Text) -> Text;
     fn describe_duplicate() -> Text;
     /// Says why an offer is not taken in full.
     fn describe_rest(number: &Text, standing: InvoiceStanding, open: &Funds, offered: &Funds) -> Text;

@@ -8,8 +8,9 @@ use super::InvoiceStatus::{
     Unpaid, Unreadable,
 };
 use crate::commerce::{
-    BookedRefund, CreditPurpose, CreditRequest, CreditedGoods, ErpInvoice, IssuedInvoice, PaymentOffer,
-    PaymentToBook, ReleaseRequest, ReleasedPayment, StandingChange, TakenPayment, TaxPart,
+    BankDebit, BookedRefund, CreditPurpose, CreditRequest, CreditedGoods, ErpInvoice, IssuedInvoice,
+    PaymentOffer, PaymentToBook, ReleaseRequest, ReleasedPayment, StandingChange, TakenDebit, TakenPayment,
+    TaxPart,
 };
 use crate::rules::{CallEnd, Data, Funds, Incoming, Kept, Outgoing, Text};
 
@@ -29,6 +30,8 @@ pub(crate) enum InvoiceMessage {
     Pay(PaymentOffer),
     #[data(name = "invoice.release")]
     Release(ReleaseRequest),
+    #[data(name = "bank.debited")]
+    Debited(BankDebit),
     #[data(name = "invoice.credit_due")]
     CreditDue(CreditRequest),
     #[data(name = "invoice.credit")]
@@ -82,6 +85,16 @@ pub(crate) enum InvoiceCall {
         goods: Option<Vec<CreditedGoods>>,
         purpose: Option<CreditPurpose>,
     },
+    Recover {
+        reference: Text,
+        invoice_id: Text,
+        customer_id: Text,
+        date: Date,
+        reason: Text,
+        parts: Vec<TaxPart>,
+        total: Funds,
+        purpose: CreditPurpose,
+    },
     RefundTax {
         reference: Text,
         document: Text,
@@ -104,6 +117,7 @@ pub(crate) enum InvoiceCall {
         amount: Funds,
     },
     ExplainRefund(Text, BookedRefund),
+    AnswerDebit(Text, TakenDebit),
     CreateLink {
         reference: Text,
         invoice: Text,
@@ -135,6 +149,7 @@ pub(crate) enum InvoiceOutcome {
     Read(CallEnd<Kept<ErpInvoice>>),
     BookPayment(CallEnd),
     ReversePayment(CallEnd),
+    Recover(CallEnd<WrittenInvoice>),
     WriteCredit(CallEnd<WrittenCreditNote>),
     PayBack(CallEnd),
     BookRefund(CallEnd),
@@ -148,6 +163,12 @@ pub(crate) struct WrittenCreditNote {
     pub(super) id: Text,
     pub(super) total: Funds,
     pub(super) tax: Funds,
+}
+
+#[derive(Debug, Data)]
+pub(crate) struct WrittenInvoice {
+    pub(super) id: Text,
+    pub(super) number: Text,
 }
 
 #[derive(Debug, Data)]

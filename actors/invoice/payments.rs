@@ -6,7 +6,8 @@ use super::InvoiceStatus::{self, NotReversed, Paying, Reversing};
 use super::messages::InvoiceCall;
 use super::{Invoice, given};
 use crate::commerce::{
-    BookedPayment, ErpInvoice, PaymentChannel, PaymentOffer, PaymentToBook, ReleasedPayment, TakenPayment,
+    BookedPayment, ErpInvoice, InvoiceMatch, PaymentChannel, PaymentOffer, PaymentToBook, ReleasedPayment,
+    TakenPayment,
 };
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
@@ -14,12 +15,12 @@ use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 #[derive(Debug, Data)]
 pub(super) struct OfferedPayment {
     /// The id of the payment's record.
-    payment: Text,
+    pub(super) payment: Text,
     pub(super) reference: Text,
     channel: PaymentChannel,
     account: Option<Text>,
     provider: Option<Text>,
-    date: Date,
+    pub(super) date: Date,
     pub(super) amount: Funds,
     text: Text,
 }
@@ -35,14 +36,15 @@ pub(super) struct PaymentRelease {
 
 /// Answers a payment that is meant for another invoice with the same number.
 pub(super) fn decline_other_invoice(turn: &mut Turn<'_>) -> Ruled<Invoice> {
-    let answer = TakenPayment { amount: None, customer_id: None, why: given::describe_duplicate(turn)? };
+    let why = given::describe_duplicate(turn)?;
+    let answer = TakenPayment { amount: None, customer_id: None, why, instead: None };
     let payment = require(turn.sender(), "offer.payment")?;
     turn.call(&InvoiceCall::DeclinePayment(payment, answer));
     Ok(Next::Stay)
 }
 
 impl Invoice {
-    fn offer(&self) -> RuleResult<&OfferedPayment> {
+    pub(super) fn offer(&self) -> RuleResult<&OfferedPayment> {
         require(self.offer.as_ref(), "offer")
     }
 
@@ -67,14 +69,21 @@ impl Invoice {
 
     /// Takes of an offer what is open, or what the ERP has under its reference since before a restore. `None` if nothing is to be booked.
     pub(super) fn serve_offer(&mut self, turn: &mut Turn<'_>) -> RuleResult<Option<InvoiceStatus>> {
-        let Some(OfferedPayment { amount: offered, .. }) = &self.offer else { return Ok(None) };
-        let most = self.erp()?.booked.as_ref().unwrap_or(self.open()?);
+        let Some(offered) = self.offer.as_ref().map(|offer| offer.amount.clone()) else { return Ok(None) };
+        let most = self.find_payable()?;
         if offered.currency() == most.currency() && offered.is_positive() && most.is_positive() {
             self.taken = Some(offered.least(most)?);
             return Ok(Some(Paying));
         }
+        if let Some(status) = self.begin_recovery(&offered, turn)? {
+            return Ok(Some(status));
+        }
         self.answer_offer(Some(offered.zero()), self.describe_rest(turn)?, turn);
         Ok(None)
+    }
+
+    pub(super) fn find_payable(&self) -> RuleResult<&Funds> {
+        Ok(self.erp()?.booked.as_ref().unwrap_or(self.open()?))
     }
 
     pub(super) fn build_payment(&self) -> RuleResult<InvoiceCall> {
@@ -119,10 +128,21 @@ impl Invoice {
 
     /// Tells the payment what was taken of its offer, which ends the offer.
     pub(super) fn answer_offer(&mut self, amount: Option<Funds>, why: Text, turn: &mut Turn<'_>) {
+        let customer_id = self.erp.as_ref().map(|erp| erp.customer_id.clone());
+        self.end_offer(TakenPayment { amount, customer_id, why, instead: None }, turn);
+    }
+
+    /// Tells the payment to pay a further invoice.
+    pub(super) fn redirect_offer(&mut self, further: InvoiceMatch, turn: &mut Turn<'_>) {
+        let answer =
+            TakenPayment { amount: None, customer_id: None, why: Text::default(), instead: Some(further) };
+        self.end_offer(answer, turn);
+    }
+
+    fn end_offer(&mut self, answer: TakenPayment, turn: &mut Turn<'_>) {
         let Some(offer) = self.offer.take() else { return };
         self.has_leftover = false;
-        let customer_id = self.erp.as_ref().map(|erp| erp.customer_id.clone());
-        turn.call(&InvoiceCall::AnswerPayment(offer.payment, TakenPayment { amount, customer_id, why }));
+        turn.call(&InvoiceCall::AnswerPayment(offer.payment, answer));
     }
 
     pub(super) fn note_release(&mut self, amount: Funds, turn: &Turn<'_>) -> RuleResult<InvoiceStatus> {

@@ -5,8 +5,8 @@ use jiff::civil::Date;
 use super::InvoiceStatus::{self, BookingRefund, PayingBack};
 use super::messages::InvoiceCall;
 use super::{Invoice, given};
-use crate::commerce::{BANK, BookedPayment, BookedRefund, PaymentChannel};
-use crate::rules::{Data, Funds, RuleError, RuleResult, Text, Turn, require};
+use crate::commerce::{BANK, BankDebit, BookedPayment, BookedRefund, PaymentChannel, TakenDebit};
+use crate::rules::{Data, Funds, Next, RuleError, RuleResult, Ruled, Text, Turn, require};
 
 /// Money that goes back to the customer.
 #[derive(Debug, Clone, Data)]
@@ -60,6 +60,18 @@ impl Invoice {
         self.begin_refund_booking(turn)
     }
 
+    /// Takes a debit of exactly the amount that a person has said to have transferred, or that the customer is owed.
+    pub(super) fn take_debit(&mut self, debit: BankDebit, turn: &mut Turn<'_>) -> Ruled<Self> {
+        let said = self.transfers.iter().position(|amount| *amount == debit.amount);
+        if said.is_none() && self.back.as_ref() == Some(&debit.amount) {
+            (self.transferred_on, self.bank_debit) = (Some(debit.date), Some(debit));
+            return self.refund_by_transfer(turn).map(Next::Enter);
+        }
+        let is_taken = said.map(|place| self.transfers.remove(place)).is_some();
+        turn.call(&InvoiceCall::AnswerDebit(debit.debit, TakenDebit { is_taken }));
+        Ok(Next::Stay)
+    }
+
     pub(super) fn leave_on_account(&mut self) -> RuleResult<InvoiceStatus> {
         let back = self.back()?;
         (self.on_account, self.back) = (Some(back.plus_all(&self.on_account)?), Some(back.zero()));
@@ -100,6 +112,13 @@ impl Invoice {
                 let booked = BookedRefund { amount, by_bank: refund.payment.is_none() };
                 turn.call(&InvoiceCall::ExplainRefund(payment, booked));
             }
+        }
+        match self.bank_debit.take() {
+            Some(BankDebit { debit, .. }) => {
+                turn.call(&InvoiceCall::AnswerDebit(debit, TakenDebit { is_taken: true }))
+            }
+            None if refund.payment.is_none() => self.transfers.push(refund.amount.clone()),
+            None => {}
         }
         if self.wanted.as_ref().is_some_and(|wanted| wanted.keeps.is_some()) {
             self.foreseen = Some(refund.amount.plus_all(&self.foreseen)?);

@@ -47,6 +47,7 @@ pub(crate) struct PlacedOrder {
     pub(super) date: Date,
     pub(super) customer: Kept<OrderParty>,
     pub(super) ship_to: Option<Value>,
+    taxed_in: Option<Text>,
     pub(super) terms: Option<Text>,
     pub(super) lines: Vec<Kept<OrderLine>>,
     pub(super) tax: Option<Funds>,
@@ -127,6 +128,7 @@ pub(super) struct ReportedPayment {
     pub(super) date: Date,
     pub(super) at: Option<Text>,
     pub(super) amount: Funds,
+    assumed: Option<bool>,
     pub(super) provider: Option<Text>,
     pub(super) gift_card: Option<bool>,
 }
@@ -202,6 +204,29 @@ pub(super) fn list_unsent(withdrawn: &[ReportedWithdrawal]) -> Vec<SkuQuantity> 
 /// Returns the first digits of a text's SHA-256.
 pub(super) fn digest_briefly(text: &str) -> Text {
     Hash::of(text.as_bytes()).to_string().chars().take(DIGEST_LENGTH).collect()
+}
+
+impl ReportedPayment {
+    /// Returns the amount that `known` has for this payment, if its own is only the order's present total and differs.
+    fn find_first_amount(&self, known: &OrderReport) -> Option<Funds> {
+        let first = known.list_payments().iter().find(|first| first.id == self.id)?;
+        let is_edited = first.amount != self.amount && first.amount.currency() == self.amount.currency();
+        (self.assumed == Some(true) && is_edited).then(|| first.amount.clone())
+    }
+}
+
+/// Gives the payments of a report the amounts that were first reported, where the shop records none. An edit pays nothing.
+pub(super) fn keep_first_amounts(report: &mut Kept<OrderReport>, known: &OrderReport) {
+    if report.list_payments().iter().all(|payment| payment.find_first_amount(known).is_none()) {
+        return;
+    }
+    report.edit(|report| {
+        for payment in report.payments.iter_mut().flatten() {
+            if let Some(first) = payment.find_first_amount(known) {
+                payment.edit(|payment| payment.amount = first);
+            }
+        }
+    });
 }
 
 impl OrderReport {
@@ -285,9 +310,11 @@ impl PlacedOrder {
     /// Differs if a sales order must be booked again: after an edit, or with another customer or address.
     pub(super) fn digest_edition(&self) -> Text {
         let addresses = Value::list([self.customer.address.encode(), self.ship_to.encode()]);
-        let [email, tax_id, terms] = [&self.customer.email, &self.customer.tax_id, &self.terms]
-            .map(|text| text.as_deref().unwrap_or_default());
-        digest_briefly(&format!("{}{addresses}{}{tax_id}{terms}", self.digest_goods(), email.to_lowercase()))
+        let [email, tax_id, terms, taxed_in] =
+            [&self.customer.email, &self.customer.tax_id, &self.terms, &self.taxed_in]
+                .map(|text| text.as_deref().unwrap_or_default());
+        let (goods, email) = (self.digest_goods(), email.to_lowercase());
+        digest_briefly(&format!("{goods}{addresses}{email}{tax_id}{terms}{taxed_in}"))
     }
 
     /// Covers what a person or a credit limit releases: the goods, the total, the customer and the addresses.

@@ -5,13 +5,13 @@ use syncline_books::guess_numbers;
 
 use super::Payment;
 use super::PaymentStatus::{
-    self, BookingOnAccount, Checking, Claiming, Finding, FindingPayout, Offering, Recalling, Releasing,
-    Suggesting, TellingPayout,
+    self, BookingOnAccount, Checking, Claiming, Finding, FindingPayout, Moving, Offering, Recalling,
+    Releasing, Settling, Suggesting, TellingPayout,
 };
 use super::names::hash_customer;
 use crate::commerce::{
-    CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, PaymentToBook, ReleaseRequest, StatedPayout,
-    UNKNOWN_PAYER, to_key,
+    BankDebit, ClearingAdjustment, CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, PaymentToBook,
+    ReleaseRequest, StatedPayout, TakenDebit, UNKNOWN_PAYER, to_key,
 };
 use crate::rules::{
     CallEnd, Data, Funds, Incoming, LetterReceipt, Outgoing, RuleResult, Text, Turn, require,
@@ -59,6 +59,10 @@ pub(crate) enum PaymentCall {
         order: Text,
     },
     AskForCredit(Text, CreditRequest),
+    MoveDisputed(ClearingAdjustment),
+    OfferDebit(Text, BankDebit),
+    PassDebit(Text, BankDebit),
+    DeclineDebit(Text, TakenDebit),
     FindPayouts {
         amount: Funds,
         date: Date,
@@ -84,6 +88,8 @@ pub(crate) enum PaymentOutcome {
     Offer(CallEnd<LetterReceipt>),
     Release(CallEnd<LetterReceipt>),
     BookOnAccount(CallEnd),
+    MoveDisputed(CallEnd),
+    OfferDebit(CallEnd<LetterReceipt>),
     FindPayouts(CallEnd<FoundPayouts>),
     TellPayout(CallEnd<LetterReceipt>),
     ConfirmPayout(CallEnd<LetterReceipt>),
@@ -101,6 +107,8 @@ impl PaymentOutcome {
             Self::Offer(_) => Offering,
             Self::Release(_) => Releasing,
             Self::BookOnAccount(_) => BookingOnAccount,
+            Self::MoveDisputed(_) => Moving,
+            Self::OfferDebit(_) => Settling,
             Self::FindPayouts(_) => FindingPayout,
             Self::TellPayout(_) | Self::ConfirmPayout(_) => TellingPayout,
         }

@@ -42,6 +42,9 @@ given! {
     fn can_suggest() -> bool;
     fn can_find_lost() -> bool;
     fn can_find_payouts() -> bool;
+    fn can_adjust() -> bool;
+    /// Returns the id of the company's payment with this key.
+    fn name_payment(key: &Text) -> Text;
     /// Returns the keys of the orders that a transfer's text may name.
     fn list_order_keys(text: &Text) -> Vec<Text>;
     /// Returns the keys under which a shop would have reported a payout on these days.

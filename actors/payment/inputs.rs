@@ -4,7 +4,8 @@ use jiff::civil::Date;
 use rust_decimal::Decimal;
 
 use crate::commerce::{
-    BookedRefund, ClaimedInvoices, PaymentShare, ReceivedPayment, ReleasedPayment, TakenPayment,
+    BankDebit, BookedRefund, ClaimedInvoices, PaymentShare, ReceivedPayment, ReleasedPayment, TakenDebit,
+    TakenPayment,
 };
 use crate::rules::{Data, Funds, Incoming, Text};
 
@@ -43,6 +44,10 @@ pub(crate) enum PaymentMessage {
     RefundBooked(BookedRefund),
     #[data(name = "payment.disputed")]
     Disputed(Chargeback),
+    #[data(name = "bank.debited")]
+    Debited(BankDebit),
+    #[data(name = "bank.debit_taken")]
+    DebitTaken(TakenDebit),
 }
 
 /// A refund or a lost chargeback.
@@ -61,6 +66,8 @@ pub(crate) struct Chargeback {
     /// A [`ChargebackStatus`], or a word of a user's own source, about which a person is asked each time.
     pub(super) status: Text,
     pub(super) reason: Text,
+    /// The day on which it got this status.
+    pub(super) date: Option<Date>,
 }
 
 #[derive(Debug, Clone, Copy, Data)]
@@ -82,12 +89,15 @@ pub(crate) enum PaymentDue {
     CreditNote,
     /// The provider's report of a refund.
     Refund,
+    /// An invoice's answer to a debit.
+    Creditor,
     End,
 }
 
 #[derive(Debug, Clone, Copy, Data)]
 pub(crate) enum PaymentAnswer {
     Retry,
+    MoveAgain,
     LeaveOnAccount,
     WriteCreditNote,
     BookedByHand,

@@ -52,6 +52,9 @@ impl Payment {
     pub(super) fn take_booking(&mut self, taken: TakenPayment, turn: &mut Turn<'_>) -> Ruled<Self> {
         let (invoice, amount) =
             (require(turn.sender(), "sender")?, taken.amount.unwrap_or_else(|| self.rest.zero()));
+        if let Some(further) = taken.instead {
+            return self.offer_instead(invoice, further, turn);
+        }
         let has_its_share = !self.shares.is_empty() && amount == self.compute_offer()?;
         if !has_its_share {
             self.trouble = Some(taken.why);
@@ -66,6 +69,17 @@ impl Payment {
         self.note_asked(invoice);
         self.customer_id = taken.customer_id.or_else(|| self.customer_id.take());
         drop_first(&mut self.found);
+        self.advance(turn)
+    }
+
+    /// Puts a further invoice in the place of the one that was asked. It gets that one's share.
+    fn offer_instead(&mut self, asked: Text, further: InvoiceMatch, turn: &mut Turn<'_>) -> Ruled<Self> {
+        let number = self.get_next_invoice()?.number.clone();
+        for share in self.shares.iter_mut().filter(|share| is_same_number(&share.number, &number)) {
+            share.number = further.number.clone();
+        }
+        self.note_asked(asked);
+        self.found[0] = further;
         self.advance(turn)
     }
 

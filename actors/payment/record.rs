@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::civil::Date;
 
 use super::PaymentStatus::{self, ReportedTwice};
+use super::chargebacks::DisputedMoney;
 use super::given::{self, PaymentTrouble};
 use super::inputs::ReturnedMoney;
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReceivedPayment};
@@ -145,6 +146,11 @@ pub(crate) struct Payment {
     pub(super) disputes: Vec<Text>,
     /// The reason of a chargeback that is not answered.
     pub(super) dispute: Option<Text>,
+    #[data(sparse)]
+    pub(super) held: Vec<DisputedMoney>,
+    /// Of a debit, the ids of the records that are still to be asked whether it is their refund.
+    #[data(sparse)]
+    pub(super) creditors: Vec<Text>,
 }
 
 /// A booking that the ERP has under a reference of this payment, and that the payment does not remember.
@@ -212,6 +218,8 @@ impl Payment {
             uncovered: None,
             disputes: Vec::new(),
             dispute: None,
+            held: Vec::new(),
+            creditors: Vec::new(),
         }
     }
 
@@ -237,6 +245,9 @@ impl Payment {
             self.orders = given::list_order_keys(turn, &self.text)?;
         }
         (self.invoices, self.found) = (report.invoices, report.found.unwrap_or_default());
+        if report.may_be_refund {
+            self.creditors = self.list_creditors(turn)?;
+        }
         if let Some(stated) = &report.shares {
             self.divide(stated.clone());
         }

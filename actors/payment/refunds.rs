@@ -4,9 +4,8 @@ use super::Payment;
 use super::PaymentStatus::{AwaitingCredit, Uncovered};
 use super::calls::PaymentCall;
 use super::given;
-use super::inputs::{Chargeback, ChargebackStatus, ReturnedMoney};
+use super::inputs::ReturnedMoney;
 use crate::commerce::{BookedRefund, CreditRequest};
-use crate::rules::data::Word as _;
 use crate::rules::{Next, RuleResult, Ruled, Text, Turn, require};
 
 impl Payment {
@@ -47,31 +46,6 @@ impl Payment {
         }
         self.explained = self.explained.plus(&booked.amount)?;
         self.advance(turn)
-    }
-
-    /// Returns true if a report of a chargeback is no news. One that is won stays so, while a lost one can still be won.
-    pub(super) fn is_known_dispute(&self, Chargeback { id, status, .. }: &Chargeback) -> bool {
-        match ChargebackStatus::parse(status) {
-            Some(ChargebackStatus::Won) => self.revoked.contains(id),
-            Some(ChargebackStatus::Open) => self.has_heard_of(id) || self.disputes.contains(id),
-            Some(ChargebackStatus::Lost) | None => self.has_heard_of(id),
-        }
-    }
-
-    pub(super) fn take_dispute(&mut self, dispute: Chargeback, turn: &mut Turn<'_>) -> Ruled<Self> {
-        let Chargeback { id, amount, status, reason } = dispute;
-        self.dispute = None;
-        match ChargebackStatus::parse(&status) {
-            Some(ChargebackStatus::Won) => self.revoke_refund(id, turn),
-            Some(ChargebackStatus::Lost) => {
-                self.add_refund(ReturnedMoney { id, amount, date: given::today(turn)? }, turn)
-            }
-            Some(ChargebackStatus::Open) | None => {
-                self.dispute = Some(reason);
-                self.disputes.push(id);
-                self.advance(turn)
-            }
-        }
     }
 
     /// Asks the last invoice for a credit note. The request says what the invoice keeps, so that asking twice credits once.

@@ -26,6 +26,9 @@ hooks:
 
 changes:
   - version: 3
+    note: >-
+      The rows `disputes` and `exchange` of its table name the accounts for open chargebacks and for exchange differences.
+  - version: 3
     fixes: money
     note: >-
       It follows the rules that all ERPs share. Two firms of one name are kept apart by their postal codes and tax ids, as are a buyer and

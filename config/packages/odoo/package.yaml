@@ -55,6 +55,10 @@ hooks:
 
 changes:
   - version: 3
+    note: >-
+      The rows `disputes_account` and `exchange_account` of its table name the accounts for open chargebacks and for exchange differences. It
+      takes a write-off back with a further invoice.
+  - version: 3
     fixes: money
     note: >-
       A contact with another tax id than the buyer's is no longer taken for its name or email address. Before, two firms of one name could

@@ -78,6 +78,13 @@ hooks:
     takes: {order: order}
     returns?: text
     default: "null"
+  doubt_tax_country:
+    about: >-
+      The same for an order whose shop has charged the tax of another country than that of its addresses. Once released, it is booked with
+      the shop's country. Make it `null` if your shop rightly charges your own tax abroad.
+    takes: {order: order}
+    returns?: text
+    default: describe_other_tax_country(order)
   skip_order:
     about: Why an order is left out, or null. An order that was booked before is never left out.
     takes: {order: order}
@@ -155,6 +162,17 @@ hooks:
     default: "name.upper().matches('^(STRIPE|SHOPIFY)($|[ ,])')"
 
 changes:
+  - version: 3
+    fixes: money
+    note: >-
+      A payout with converted payments left their exchange difference on the clearing account, and now asks for it. The money of an open
+      chargeback moves to an account of its own. A payment after a write-off takes it back, and a debit on the statement settles the refund that
+      an invoice waits for.
+  - version: 3
+    fixes: money
+    note: >-
+      If a paid order was edited while it waited, a shop that records no amount had its new total booked as paid. The first total now counts. An
+      order with the tax of another country than that of its addresses waits for a person, unless it is picked up.
   - version: 3
     note: >-
       One bookkeeper chooses the customer, and finds and compares each booking, for every ERP that fills the role `ledger`. `connectors verify`

@@ -30,6 +30,10 @@ hooks:
 
 changes:
   - version: 3
+    note: >-
+      The rows `disputes` and `exchange` of its table name the accounts for open chargebacks and for exchange differences. It takes a write-off
+      back with a further invoice.
+  - version: 3
     fixes: money
     note: >-
       It follows the rules that all ERPs share. Two firms of one name are kept apart by their postal codes and tax ids, and after a restore

@@ -35,6 +35,10 @@ hooks:
 
 changes:
   - version: 3
+    note: >-
+      An exchange whose refund was still pending asked to be booked by hand, and that question stayed after it was booked. It now waits for the
+      refund.
+  - version: 3
     fixes: money
     note: Switching on `send_shipments_to` no longer tells the shop and its customers of earlier shipments.
   - version: 3

@@ -7,6 +7,10 @@ copy_only: [subscribes]
 
 changes:
   - version: 3
+    note: >-
+      The events of payments, refunds, disputes and payouts are polled too, so the key must be able to read events. A line whose product has no
+      `sku` no longer stops its invoice: see tables/stripe_products.csv.
+  - version: 3
     note: The advice of `connectors check` says what the account needs, instead of naming a file of the package.
   - version: 2
     note: It can be used twice, with two accounts. Order to cash and a sync can use it together.

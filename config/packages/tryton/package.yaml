@@ -55,6 +55,10 @@ hooks:
 
 changes:
   - version: 3
+    note: >-
+      The rows `disputes_account` and `exchange_account` of its table name the accounts for open chargebacks and for exchange differences. It
+      takes a write-off back with a further invoice.
+  - version: 3
     fixes: money
     note: >-
       It follows the bookkeeping rules that all ERPs share. A party with another tax id is another customer. A person is asked about a

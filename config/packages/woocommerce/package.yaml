@@ -55,6 +55,11 @@ hooks:
 changes:
   - version: 3
     fixes: money
+    note: >-
+      An order that is collected in another country than that of its address got that country's tax. It now gets the tax that the shop has
+      charged. Names and the texts of lines arrive as plain text, also with entities other than `&amp;`.
+  - version: 3
+    fixes: money
     note: Switching on `send_shipments_to` no longer tells the shop and its customers of earlier shipments.
   - version: 2
     note: >-

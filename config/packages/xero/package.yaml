@@ -30,6 +30,10 @@ hooks:
 
 changes:
   - version: 3
+    note: >-
+      The rows `disputes` and `exchange` of its table name the accounts for open chargebacks and for exchange differences. It takes a write-off
+      back with a further invoice.
+  - version: 3
     fixes: money
     note: >-
       Two firms of one name were booked on one contact, and after a restore a payment could be booked twice. Xero now has the bookkeeper's

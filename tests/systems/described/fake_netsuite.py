@@ -103,6 +103,7 @@ class NetSuite:
             "4": "Debtors",
             "5": "Sales",
             "6": "VAT",
+            "7": "Disputes",
         }
         self.items = {"1": "Shipping", "2": "Other Charges", "3": "Credit", "4": "WIDGET", "5": "O'BRIEN"}
         self.stock = {"4": 100, "5": 100}  # other items cannot be fulfilled

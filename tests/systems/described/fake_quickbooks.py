@@ -13,7 +13,7 @@ from operator import ge, gt, le, lt
 from judge_quickbooks import judge_answer, judge_request
 
 KINDS = {kind.lower(): kind for kind in ("Customer", "Invoice", "CreditMemo", "Payment", "Purchase", "JournalEntry")}
-ACCOUNTS = {"Checking": "bank", "Payment provider": "clearing", "Bank Charges": "fees", "Debtors": "receivables"}
+ACCOUNTS = {"Checking": "bank", "Payment provider": "clearing", "Bank Charges": "fees", "Debtors": "receivables", "Disputes": "disputes"}
 TEXT = r"'(?:[^'\\]|\\.)*'"
 CONDITION = rf"([\w.]+) (=|[<>]=?|in) ({TEXT}|\({TEXT}(?:, {TEXT})*\)|\(true, false\))"
 ORDERS = {"<": lt, "<=": le, ">": gt, ">=": ge}
@@ -62,7 +62,7 @@ class QuickBooks:
             "Item", {"FullyQualifiedName": "Services", "Type": "Service", "Taxable": True, "SalesTaxCodeRef": {"value": "1"}}
         )
         for name, use in ACCOUNTS.items():
-            kind = {"fees": "Expense", "receivables": "Accounts Receivable"}.get(use, "Bank")
+            kind = {"fees": "Expense", "receivables": "Accounts Receivable", "disputes": "Other Current Asset"}.get(use, "Bank")
             group = "Expense" if use == "fees" else "Asset"
             self.add("Account", {"Id": use, "FullyQualifiedName": name, "AccountType": kind, "Classification": group})
         for key, percent in RATES.items():

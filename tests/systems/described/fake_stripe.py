@@ -171,10 +171,11 @@ class Stripe:
         return self.add("charge", "ch", payment_intent=intent["id"], **captured, **shared)
 
 
-def notify(node, kind, subject):
+def notify(node, kind, subject, event_id=None):
     """Sends a webhook that Stripe's library accepts."""
     now = int(time.time())
-    event = {"id": f"evt_{time.time_ns()}", "object": "event", "type": kind, "created": now, "data": {"object": subject}}
+    event_id = event_id or f"evt_{time.time_ns()}"
+    event = {"id": event_id, "object": "event", "type": kind, "created": now, "data": {"object": subject}}
     body = json.dumps(event).encode()
     signature = f"t={now},v1={hmac.new(SECRET.encode(), f'{now}.'.encode() + body, hashlib.sha256).hexdigest()}"
     stripe.Webhook.construct_event(body, signature, SECRET)

@@ -15,7 +15,7 @@ from judge_xero import BASE, judge
 from kit import Answer
 
 RATES = {"OUTPUT2": 20, "RROUTPUT": 5, "ZERORATEDOUTPUT": 0, "NONE": 0}
-ACCOUNTS = {"200": "sales", "404": "fees", "090": "bank", "092": "clearing"}
+ACCOUNTS = {"200": "sales", "404": "fees", "090": "bank", "092": "clearing", "620": "disputes", "497": "exchange"}
 BOOKINGS = ("Invoices", "CreditNotes", "Payments", "BankTransactions", "BankTransfers")
 
 
@@ -56,7 +56,8 @@ class Xero:
         self.rows, self.answers, self.rates = defaultdict(list), {}, dict(RATES)
         self.allows_override = True
         for code, name in ACCOUNTS.items():
-            kind, group = {"sales": ("REVENUE", "REVENUE"), "fees": ("OVERHEADS", "EXPENSE")}.get(name, ("BANK", "ASSET"))
+            kinds = {"sales": ("REVENUE", "REVENUE"), "disputes": ("CURRENT", "ASSET")}
+            kind, group = (kinds | dict.fromkeys(("fees", "exchange"), ("OVERHEADS", "EXPENSE"))).get(name, ("BANK", "ASSET"))
             self.add("Accounts", {"Code": code, "Type": kind, "Class": group, "Status": "ACTIVE", "CurrencyCode": "GBP"})
         for code, rate in RATES.items():
             row = {"Name": f"{rate} %", "TaxType": code, "EffectiveRate": rate, "Status": "ACTIVE", "CanApplyToRevenue": True}

@@ -38,7 +38,7 @@ SKU = "WIDGET"
 
 @dataclass
 class Document:
-    """A record of the books. Debits are positive, on the accounts receivables, sales, tax, bank, clearing and fees."""
+    """A record of the books. Debits are positive, on the accounts receivables, sales, tax, bank, clearing, fees and disputes."""
 
     kind: str  # invoice, credit_note, or other for payments and all the rest
     postings: dict  # empty for a draft
@@ -101,7 +101,9 @@ class Erp(contextlib.ExitStack):
     # Whether the connector can delete a document that the ERP has posted with other amounts.
     can_discard = False
     # The optional operations of `receivables` that book something.
-    optional = ("issue_credit_note", "book_payout")
+    optional = ("issue_credit_note", "book_payout", "book_adjustment", "debit_invoice")
+    # The value of the row for disputes in its table.
+    disputes = "Disputes"
 
     def __init__(self, folder):
         super().__init__()
@@ -148,6 +150,8 @@ class Erp(contextlib.ExitStack):
         overlay(folder, "connectors", self.system, breaker={"failures": 1000}, timeout=self.timeout)
         overlay(folder, "sources", "erp", poll={"every": "1h"})
         set_key(folder, "tie_out", {"at": "never"})
+        for table in folder.glob(f"tables/{self.system}.csv"):
+            table.write_text(re.sub(r"(?m)^(disputes\w*),", rf"\1,{self.disputes}", table.read_text()))
         return integration
 
     def open_integration(self, folder, is_released):
@@ -234,7 +238,7 @@ class British(Fake):
 
 class Xero(British):
     system, released, requests_max, has_drafts = "xero", "order-to-cash+woocommerce+xero", 5, True
-    declares = ("no_terms", "no_negative_payments")
+    declares, disputes = ("no_terms", "no_negative_payments"), "620"
 
     def start(self):
         self.fake = fake_xero.Xero()
@@ -292,9 +296,9 @@ class QuickBooks(British):
 
 
 class NetSuite(Fake):
-    system, released, requests_max, optional = "netsuite", "order-to-cash+netsuite", 28, ("book_payout",)
+    system, released, requests_max, optional = "netsuite", "order-to-cash+netsuite", 28, ("book_payout", "book_adjustment")
     declares = ("no_terms", "no_liabilities", "no_gift_cards")
-    accounts = {"1": "bank", "2": "clearing", "3": "fees", "4": "receivables", "5": "sales", "6": "tax"}
+    accounts = {"1": "bank", "2": "clearing", "3": "fees", "4": "receivables", "5": "sales", "6": "tax", "7": "disputes"}
 
     def start(self):
         self.fake, self.env = fake_netsuite.NetSuite(), fake_netsuite.ENV
@@ -393,6 +397,7 @@ class Real(Erp):
 
 class Odoo(Real):
     system, released, requests_max, program_class = "odoo", "order-to-cash+shopify+odoo+stripe", 15, odoo.Erp
+    disputes = "1590"
 
     # `change_amounts` needs nothing: it accepts no tax that differs from its own by more than rounding.
 
@@ -402,7 +407,7 @@ class Odoo(Real):
 
     def name_accounts(self):
         kinds = {"asset_receivable": "receivables", "income": "sales"}
-        codes = {"1776": "tax", "4970": "fees"}
+        codes = {"1776": "tax", "4970": "fees", self.disputes: "disputes"}
         rows = self.program.search("account.account", [], "code", "account_type")
         names = {row["id"]: kinds.get(row["account_type"]) or codes.get(row["code"], row["code"]) for row in rows}
         journals = {"BNK1": "bank", "CLR": "clearing"}
@@ -439,7 +444,8 @@ class Odoo16(Odoo):
 class Tryton(Real):
     system, released, requests_max, program_class = "tryton", "order-to-cash+vendure+tryton", 23, tryton.Erp
     accounts = {"1.2.1": "receivables", "4.1.1": "sales", "4.1.2": "sales", "2.2.3": "tax"}
-    accounts |= {"1.1.1": "bank", "1.1.3": "clearing", "5.2.2": "fees"}
+    accounts |= {"1.1.1": "bank", "1.1.3": "clearing", "5.2.2": "fees", "1.2.2": "disputes"}
+    disputes = "1.2.2"
     headers = {}
 
     def start(self):

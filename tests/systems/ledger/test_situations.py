@@ -86,6 +86,14 @@ def book_everything(erp, call):
     if "book_payout" in erp.optional:
         call("book_payout", reference=sale.reference + "-O", date=TODAY, amount=sale.to_money(48), fees=sale.to_money(2))
         check(bank=48, fees=2, clearing=-50)
+    if "book_adjustment" in erp.optional:
+        for suffix, amount in [("-1", 9), ("-2", -4)]:
+            call("book_adjustment", reference=sale.reference + suffix, date=TODAY, amount=sale.to_money(amount), account="disputes")
+            check(disputes=amount, clearing=-amount)
+    if "debit_invoice" in erp.optional:
+        whole = {"parts": sale.invoice["parts"], "total": sale.invoice["total"], "purpose": "write_off"}
+        sale.book("debit_invoice", "-W", invoice_id=sale.invoice["id"], reason="Paid after all", **whole)
+        check(**sale.list_postings())
     assert erp.list_customers().keys() - customers.keys() == {sale.customer_id}
 
 

@@ -29,10 +29,12 @@ functions:
   tax_country:
     takes: {order: order}
     returns: text
-    is: "coalesce(order.ship_to.country, order.customer.address.country, '')"
+    is: "coalesce(order.taxed_in, order.ship_to.country, order.customer.address.country, '')"
     examples:
       - order: {number: "1", date: 2027-01-04, lines: [], total: 0 EUR, customer: {name: Acme, address: {country: DE}}, ship_to: {country: FR}}
         is: FR
+      - order: {number: "1", date: 2027-01-04, lines: [], total: 0 EUR, customer: {name: Acme}, ship_to: {country: BE}, taxed_in: NL}
+        is: NL
       - order: {number: "1", date: 2027-01-04, lines: [], total: 0 EUR, customer: {name: Acme, address: {country: DE}}}
         is: DE
 

@@ -5,8 +5,13 @@ functions:
     takes: {payout: map}
     returns: list
     is: >-
-      [['bank', payout.total], ['fees', payout.fees], ['clearing', -(payout.total + payout.fees)]]
+      [['bank', payout.total], [default(payout.purpose, 'fees'), payout.fees], ['clearing', -(payout.total + payout.fees)]]
       .map(one, one[1] != 0, {'use': one[0], 'debit': one[1].amount})
+
+  name_payout_cost:
+    takes: {payout: map}
+    returns: text
+    is: "{'fees': 'Fees', 'disputes': 'Chargeback', 'exchange': 'Exchange difference'}[default(payout.purpose, 'fees')]"
 
   # Returns the `total` and the `fees` that the `lines` of an entry book. `accounts` are those of `list_payout_debits`, each with its `id`.
   # The bank's line comes first, since one account may serve as bank and as clearing account.

@@ -4,7 +4,24 @@ functions:
   tax_place:
     takes: {order: order}
     returns: tax_place
-    is: {country: tax_country(order), tax_id: "or_null(default(order.customer.tax_id, null))"}
+    is:
+      country: tax_country(order)
+      tax_id: "or_null(default(order.customer.tax_id, null))"
+      is_outside?: "!has(order.taxed_in) && is_outside_vat_area(coalesce(order.ship_to, order.customer.address, {})) ? true : null"
+
+  # The territories of Article 6 of Directive 2006/112/EC that shops file under their member state, by postal code: the Canary Islands,
+  # Ceuta, Melilla, Heligoland, Büsingen, Åland, the French overseas departments, Mount Athos, Livigno and Campione.
+  is_outside_vat_area:
+    takes: {address: map}
+    returns: bool
+    is: >-
+      (default(address.country, '') + regex.replace(default(address.postal_code, ''), '[^0-9]', ''))
+      .matches('^(ES(35|38|51|52)[0-9]{3}|DE(27498|78266)|FI22[0-9]{3}|FR97[0-9]{3}|GR6308[67]|IT(23041|22061))$')
+    examples:
+      - {address: {country: ES, postal_code: "35001"}, is: true}
+      - {address: {country: DE, postal_code: D-27498}, is: true}
+      - {address: {country: ES, postal_code: "28001"}, is: false}
+      - {address: {country: DE, postal_code: "35001"}, is: false}
 
   # The same for the lines of an order that have one tax.
   tax_key:
@@ -39,7 +56,7 @@ functions:
     takes: {home: text, place: tax_place, rate: number}
     returns: text
     is: >-
-      home == '' ? '' : place.country in ['', home] ? 'home' : rate != 0 ? ''
+      home == '' ? '' : rate == 0 && has(place.is_outside) ? 'export' : place.country in ['', home] ? 'home' : rate != 0 ? ''
       : !(is_in_eu(home) && is_in_eu(place.country)) ? 'export'
       : default(place.tax_id, '') != '' && !place.tax_id.upper().startsWith(home == 'GR' ? 'EL' : home) ? 'reverse_charge' : ''
     examples:
@@ -48,9 +65,11 @@ functions:
       - {home: DE, place: {country: NL, tax_id: DE123456789}, rate: 0, is: ""}
       - {home: DE, place: {country: NL}, rate: 0, is: ""}
       - {home: DE, place: {country: CH}, rate: 0, is: export}
+      - {home: NL, place: {country: ES, tax_id: ESB12345678, is_outside: true}, rate: 0, is: export}
       - {home: GB, place: {country: IE, tax_id: IE1234567T}, rate: 0, is: export}
 
   # Null if no row fits. A row that names the country wins, and then one that names the rate. The country `*` is for older tables.
+  # A row without a supply was asked for by a sale that is no reverse charge, so it does not cover one.
   find_tax_row:
     takes: {rows: list, place: tax_place, rate: number}
     returns?: map
@@ -60,7 +79,7 @@ functions:
       rated: "rows.filter(row, row.rate != '*' && dec(row.rate) == rate) + rows.filter(row, row.rate == '*')"
       named: "rated.filter(row, default(row.country, '-') == (place.country == '' ? home : place.country))"
       fitting: >-
-        named.filter(row, default(row.supply, '-') == supply) + named.filter(row, !has(row.supply))
+        named.filter(row, default(row.supply, '-') == supply) + named.filter(row, !has(row.supply) && supply != 'reverse_charge')
         + rated.filter(row, !has(row.country) && default(row.supply, '-') == supply) + rated.filter(row, default(row.country, '') == '*')
     is: "size(fitting) > 0 ? fitting[0] : null"
     examples:
@@ -73,6 +92,10 @@ functions:
         place: {country: CH}
         rate: 0
         is: {rate: "0", supply: export, code: B}
+      - rows: [{country: NL, rate: "21", supply: home, code: A}, {country: ES, rate: "0", code: EX}, {rate: "0", supply: reverse_charge, code: EU}]
+        place: {country: ES, tax_id: ESB12345678}
+        rate: 0
+        is: {rate: "0", supply: reverse_charge, code: EU}
       - {rows: [{country: "*", rate: "19", code: A}], place: {country: CY}, rate: 19, is: {country: "*", rate: "19", code: A}}
 
   # For an ERP that taxes by account or item, whoever the customer is: false if an order without tax must take its code from the table.

@@ -42,6 +42,8 @@ types:
     date: date
     customer: party
     ship_to?: address
+    taxed_in?: text            # the country whose tax its system has charged, if that is not where the goods go
+    picked_up?: bool           # with `taxed_in`: the customer collects the goods there
     purchase_order?: text      # the customer's own number
     terms?: text               # the ERP's name for its payment terms, if they are not just the customer's
     lines: [line]
@@ -156,8 +158,9 @@ types:
   # A sales order or a posted invoice that has the reference or the number of an order. `kind` is sales_order or invoice.
   found_document: {kind: text, id: text, number: text, reference: text, customer_id: text, date: date, net: money, total: money, cancelled: bool}
 
-  # What decides the tax of a sale, besides its rate. `country` is empty if the order has no address.
-  tax_place: {country: text, tax_id?: text}
+  # What decides the tax of a sale, besides its rate. `country` is empty if the order has no address. `is_outside`: the goods go to a
+  # part of that country in which the EU's VAT does not apply.
+  tax_place: {country: text, tax_id?: text, is_outside?: bool}
 
   # The row that a table lacks: the cells of its `key`, and the `choices` for one further `column`.
   row_offer: {title: text, table: text, key: map, column: text, choices: [{value: text, label: text}]}

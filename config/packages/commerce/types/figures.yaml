@@ -33,7 +33,7 @@ types:
     number: text
     link?: text
     customer?: stated_party
-    country?: text                     # where the goods go
+    country?: text                     # whose tax the system has charged, or else where the goods go
     placed_at: text
     shipped_at?: text                  # once nothing is left to ship; for a CRM, when it was won
     cancelled_at?: text                # what `credits` leave of the total is then credited
@@ -54,6 +54,7 @@ types:
     id: text                           # the provider's id if the shop has it
     at: text
     amount: money                      # negative if it went back
+    assumed?: bool                     # the shop records no amount, so this is the order's present total
     via: text                          # provider, bank or gift_card
     provider?: text                    # its package, such as stripe, if the shop says so
 
@@ -66,6 +67,8 @@ types:
     fee?: money                        # in the currency of the balance; positive
     converted?: bool                   # `amount` is in the customer's currency, and the balance is in another
     references?: [text]                # its other ids, and the numbers of the order or invoice that it pays
+    chargeback?: text                  # the id of the chargeback whose money it takes or gives back
+    lost?: bool                        # that chargeback is lost
     payout?: text                      # the id of the line that has paid it out
 
   ledger_entry:

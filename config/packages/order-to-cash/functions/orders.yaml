@@ -12,6 +12,13 @@ functions:
     returns: bool
     is: "system_for('receivables') in systems && shop_of(key) in systems"
 
+  describe_other_tax_country:
+    takes: {order: order}
+    returns?: text
+    is: >-
+      !has(order.taxed_in) || has(order.picked_up) || order.taxed_in == default(order.customer.address.country, '') ? null
+      : 'The shop has charged the tax of ' + order.taxed_in + ', but the goods go to ' + tax_country(merge(order, {'taxed_in': null}))
+
   list_postings:
     takes: {postings: [posting], kind: text}
     returns: [posting]

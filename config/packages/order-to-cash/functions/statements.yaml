@@ -30,6 +30,7 @@ functions:
       payer_key?: "line.party_account + line.name == '' ? null : sha256(regex.replace(line.party_account + '/' + line.name, ' ', '').upper()).substring(0, 24)"
       doubt?: doubt
       returns?: line.returns
+      may_be_refund?: "line.amount < 0 ? true : null"
 
   # The payer's reference may be a number of their own, so it counts last.
   line_invoices:

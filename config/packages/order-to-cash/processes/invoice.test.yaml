@@ -492,6 +492,56 @@ cases:
       - {when: write_credit.ok, result: {id: 3, number: CN3, total: 952 EUR, tax: 152 EUR}}
       - {when: read.ok, then: {fields: {status: written off}, calls: {tell_order: {data: {status: credited}}}}}
 
+  - name: money after a write-off takes as much of it back, with its tax, and then no more
+    steps:
+      - when: invoice.issued
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - {when: invoice.write_off, data: {reason: Insolvent}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - {when: write_credit.ok, result: {id: 3, number: CN3, total: 952 EUR, tax: 152 EUR}}
+      - run: true
+      - {when: invoice.pay, from: payment/L1, data: {amount: 119 EUR}}
+      - {when: read.ok, then: {calls: {recover: {date: "2025-11-24", total: 119 EUR, parts: [{net: 100 EUR, tax: 19 EUR}], purpose: write_off}}}}
+      - {when: recover.failed, detail: the period is closed, then: {exceptions: [{summary: the period is closed}]}}
+      - decide: Try again
+      - {when: read.ok, then: {calls: [recover]}}
+      - when: recover.ok
+        result: {id: 10, number: INV10}
+        then: {calls: {answer_payment: {to: payment/L1, data: {instead: {id: "10", number: INV10, open: 119 EUR}}}, read: {}}}
+      - {run: true, then: {fields: {status: written off}}}
+      - {when: invoice.pay, from: payment/L2}
+      - {when: read.ok, then: {calls: {recover: {total: 833 EUR, parts: [{net: 700 EUR, tax: 133 EUR}]}}}}
+      - {when: recover.ok, result: {id: 11, number: INV11}}
+      - {when: read.ok, then: {fields: {status: paid}, calls: {tell_order: {data: {status: paid}}}}}
+      - {when: invoice.pay, from: payment/L3}
+      - {when: read.ok, then: {calls: {answer_payment: {data: {amount: 0 EUR, why: invoice INV9 is paid}}}}}
+
+  - name: a debit of the amount that the customer is owed books the refund on its day, and another amount does not
+    steps:
+      - when: invoice.issued
+      - run: true
+      - when: invoice.credit
+      - {run: true, then: {state: refund_due}}
+      - when: bank.debited
+        data: {debit: payment/D1, amount: 952 EUR, date: "2025-11-21"}
+        then: {state: refund_due, calls: {answer_debit: {to: payment/D1, data: {is_taken: false}}}}
+      - when: bank.debited
+        data: {debit: payment/D2, amount: 119 EUR, date: "2025-11-21"}
+        then: {calls: {book_refund: {account: bank, date: "2025-11-21", amount: 119 EUR}}}
+      - {when: book_refund.ok, then: {calls: {answer_debit: {to: payment/D2, data: {is_taken: true}}, read: {}}}}
+      - {run: true, then: {state: settled, exceptions: []}}
+
+  - name: a debit for a refund that a person has confirmed books nothing, and counts once
+    steps:
+      - when: invoice.issued
+      - run: true
+      - when: invoice.credit
+      - run: true
+      - decide: It is transferred
+      - run: true
+      - {when: bank.debited, data: {debit: payment/D1, amount: 119 EUR, date: "2025-11-21"}, then: {calls: {answer_debit: {data: {is_taken: true}}}}}
+      - {when: bank.debited, data: {debit: payment/D2, amount: 119 EUR, date: "2025-11-22"}, then: {calls: {answer_debit: {data: {is_taken: false}}}}}
+
   - name: what is written off in the ERP cannot be paid out
     steps:
       - when: invoice.issued

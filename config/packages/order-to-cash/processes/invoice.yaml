@@ -50,6 +50,9 @@ fields:
   credit_note_id: text
   credited: [part]             # by all our credit notes
   written_off: money           # of that, as a bad debt
+  write_offs: [part]
+  recovered: [part]            # by further invoices, for money that came after all
+  decided: [decided_booking]
   judged: text
   bookings: number
   mark: {type: {text: text, from: number}}
@@ -57,6 +60,8 @@ fields:
   refund: {type: {amount: money, account: text, provider?: text, payment?: text}}
   refunded_on: date
   transferred_on: date         # as a person has entered it
+  bank_debit: bank_debit
+  transfers: [money]           # booked on a person's word, and on no statement yet
   on_account: money            # of credit notes, left on the customer's account
   foreseen: money
   refusal: text                # of the provider, to pay back
@@ -79,6 +84,7 @@ messages:
   invoice.changed: {is: event, starts: true, data: {id: text, paid?: bool}}
   invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
   invoice.release: {is: event, data: {amount: money}}
+  bank.debited: {is: event, data: bank_debit, out_of_turn: ignore}
   # An amount; or all of a payment but what the invoice `keeps`; or else what is open. `refunded`: the money has gone back already.
   invoice.credit_due: {is: event, data: credit_request, out_of_turn: hold}
   # Without an amount, all that is left. What was paid for it is paid back.
@@ -93,6 +99,7 @@ head:
   Paid: "invoice.erp.cancelled ? null : math.greatest(rules.creditable - invoice.open + rules.owed_to_customer, invoice.open * 0)"
   Credited: "invoice.erp.total - rules.creditable - rules.written_off"
   Written off: "rules.written_off > 0 ? rules.written_off : null"
+  Recovered: "has(invoice.recovered) ? gross(invoice.recovered) : null"
   Open: invoice.open
   Owed to the customer: "rules.owed_to_customer > 0 ? rules.owed_to_customer : null"
   Due: invoice.erp.due
@@ -129,13 +136,15 @@ page:
       status: "invoice.payments.exists(one, one.reference == input.reference) ? null : 'reversed or paid back'"
     reverse_payment: {label: Reversal of a payment, number: input.reference, amount: input.amount}
     write_credit: {label: Credit note, amount: result.total, ours: input.total}
+    recover: {label: Invoice for a recovery, number: result.number, amount: input.total}
     pay_back: {label: Refund, amount: input.amount}
     book_refund: {label: Refund, number: input.reference, amount: input.amount}
   history:
     book_payment.ok: "system + ' booked a payment of ' + input.amount + ' for invoice ' + invoice.number + '.'"
-    answer_payment.ok: "default(input.data.amount, 0) > 0 ? null : input.to.replace('payment/', 'Payment ') + ' was declined: ' + input.data.why + '.'"
+    answer_payment.ok: "default(input.data.amount, 0) > 0 || input.data.why == '' ? null : input.to.replace('payment/', 'Payment ') + ' was declined: ' + input.data.why + '.'"
     reverse_payment.ok: "system + ' reversed the payment of ' + input.amount + ' for invoice ' + invoice.number + '.'"
     write_credit.ok: "system + ' booked credit note ' + result.number + ' for ' + result.total + '.'"
+    recover.ok: "system + ' took ' + input.total + ' of the write-off back with invoice ' + result.number + ', which gets the payment.'"
     pay_back.ok: "system + ' refunded ' + input.amount + '.'"
     book_refund.ok: "system + ' booked that ' + input.amount + ' went back.'"
     collect.ok: "system + ' was asked to debit ' + input.amount + '.'"
@@ -184,6 +193,7 @@ rules:
     prefix: company_prefix()
     today: date(now, company_zone())
     can_reverse: "has_role('receivables.reverse_payment')"
+    can_recover: "has_role('receivables.debit_invoice')"
     can_refund_tax: "has_role('tax')"
     can_pay_back: "has_role('payments')"
     can_debit: "has_role('payments.collect')"
@@ -204,6 +214,7 @@ rules:
     name_discount: "'Cash discount'"
     name_small_difference: "'Small difference'"
     name_write_off: "'Written off: ' + reason"
+    name_recovery: "'Paid after the write-off of ' + number"
     describe_duplicate: "'the ERP has two invoices with the number ' + entity.key"
     describe_rest: >-
       'invoice ' + number + (offered.currency != open.currency ? ' is in ' + open.currency
@@ -228,6 +239,8 @@ effects:
   answer_release: {send: {to: {entity: item}, event: invoice.released}, failure: exception}
   decline_payment: {send: {to: {entity: item}, event: invoice.taken}, failure: exception}
   write_credit: {call: receivables.credit_invoice}
+  recover: {call: receivables.debit_invoice}
+  answer_debit: {send: {to: {entity: item}, event: bank.debit_taken}, failure: exception}
   refund_tax: {call: tax.refund_tax, failure: exception}
   pay_back: {call: payments.pay_back}
   book_refund: {call: receivables.book_refund, failure: exception}
@@ -261,6 +274,7 @@ states:
         The second is settled by hand: {answer: second_settled, ask: reason}
 
   paying: {call: [book_payment]}
+  recovering: {interrupts: paying, call: [recover]}
 
   payment_refused:
     interrupts: paying

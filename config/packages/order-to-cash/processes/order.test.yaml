@@ -383,6 +383,24 @@ cases:
                   lines: [{sku: MUG, description: Mug, quantity: 5, unit_price: 80 EUR, net: 400 EUR, tax: 76 EUR, tax_rate: 19}]}
       - {run: true, then: {calls: {ask_debtor: {}, book_order: {reference: shop-1/2, order: {total: 476 EUR}}}}}
 
+  - name: an edit pays nothing, also while the order waits for a person
+    steps:
+      - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 500 EUR, assumed: true}]}}
+      - when: debtor.found
+      - {when: book_order.failed, detail: no such product, then: {state: refused}}
+      - {when: order.reported, data: {changed_at: "2025-11-24T11:00:00Z", shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR, assumed: true}]}}
+      - when: debtor.found
+      - when: book_order.ok
+      - {when: issue_invoice.ok, then: {calls: {open_invoice: {}, pass_payment: {data: {amount: 500 EUR}}}}}
+
+  - name: an order with the tax of a third country waits for a person
+    steps:
+      - when: order.reported
+        data:
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada}, ship_to: {country: BE}, taxed_in: NL, tax: 21 EUR, total: 121 EUR,
+                  lines: [{description: Tea, quantity: 1, unit_price: 100 EUR, net: 100 EUR, tax: 21 EUR, tax_rate: 21}]}
+        then: {state: held, exceptions: [{summary: "the tax of NL, but the goods go to BE"}]}
+
   - name: after its invoice an edit is booked by its difference, and the payment keeps its amount
     key: shop-1
     steps:

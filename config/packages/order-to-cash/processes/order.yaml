@@ -189,7 +189,7 @@ rules:
     find_erp_sku: "default(lookup('skus', sku, 'erp_sku'), null)"
     # The hooks.
     find_skip: or_null(skip_order(order))
-    find_hold: or_null(hold_order(order))
+    find_hold: "coalesce(or_null(hold_order(order)), or_null(doubt_tax_country(order)), null)"
     fits_summary: is_consumer(order)
     find_limit: credit_limit(order)
     find_class: dunning_class(order)

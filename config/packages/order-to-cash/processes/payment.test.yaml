@@ -14,6 +14,7 @@ answers:
   find_invoices: {invoices: [{id: 1, number: INV1, open: 119 EUR}]}
   find_payouts: {payouts: [{id: po_1, date: "2025-11-24"}, {id: po_2, date: "2025-11-24"}]}
   book_on_account: {id: 5}
+  move_disputed: {id: 6}
 
 replies: {offer: invoice.taken}
 
@@ -235,6 +236,7 @@ cases:
       - {decide: Write a credit note, then: {calls: {ask_for_credit: {data: {keeps: 90 EUR}}}}}
 
   - name: a chargeback is asked about once, and one that is lost and then won is found
+    roles: {receivables.book_adjustment: false}
     steps:
       - {when: payment.received, data: {channel: provider}}
       - {when: payment.disputed, then: {verdict: deferred}}
@@ -250,11 +252,74 @@ cases:
       - {when: payment.disputed, data: {status: lost}, then: {state: applied}}
 
   - name: a chargeback has a deadline, so it goes before the question of the invoice
+    roles: {receivables.book_adjustment: false}
     steps:
       - {when: payment.received, data: {channel: provider, invoices: []}}
       - wait: 1h
       - {when: payment.disputed, then: {state: contested}}
       - {when: payment.disputed, data: {status: won}, then: {state: unapplied}}
+
+  - name: the money of a chargeback leaves the clearing account until it is won
+    steps:
+      - {when: payment.received, data: {channel: provider, provider: stripe}}
+      - run: true
+      - when: payment.disputed
+        data: {date: "2025-11-26"}
+        then: {calls: {move_disputed: {reference: dp_1-1, date: "2025-11-26", amount: 119 EUR, account: disputes, provider: stripe}}}
+      - {when: move_disputed.ok, then: {state: contested}}
+      - {when: payment.disputed, then: {calls: []}}
+      - {when: payment.disputed, data: {status: won, date: "2025-12-20"}, then: {calls: {move_disputed: {reference: dp_1-2, date: "2025-12-20", amount: -119 EUR}}}}
+      - {when: move_disputed.ok, then: {state: applied, exceptions: [], calls: []}}
+
+  - name: the money of a lost chargeback returns once its refund is booked
+    steps:
+      - {when: payment.received, data: {channel: provider}}
+      - when: payment.disputed
+      - run: true
+      - {when: payment.disputed, data: {status: lost}, then: {state: awaiting_credit, calls: []}}
+      - {when: payment.refund_booked, data: {amount: 119 EUR}, then: {calls: {move_disputed: {reference: dp_1-2, amount: -119 EUR}}}}
+      - {when: move_disputed.failed, detail: the period is closed, then: {state: moving, exceptions: [{summary: the period is closed}]}}
+
+  - name: without an account for disputes, the chargeback's own question says so
+    steps:
+      - {when: payment.received, data: {channel: provider}}
+      - run: true
+      - when: payment.disputed
+      - {when: move_disputed.failed, detail: no account, then: {exceptions: [{summary: "119.00 EUR are still on the clearing account: no account"}]}}
+      - {decide: Try the booking again, then: {calls: {move_disputed: {reference: dp_1-1}}}}
+      - when: move_disputed.failed
+      - {when: payment.disputed, data: {status: won}, then: {state: applied, exceptions: [], calls: []}}
+
+  - name: a debit is offered to the invoice that it names, and then through the payment that it resembles
+    key: D1
+    steps:
+      - when: payment.received
+        data: {amount: -119 EUR, returns: L1, may_be_refund: true}
+        then: {calls: {offer_debit: {to: invoice/INV1, data: {debit: payment/D1, amount: 119 EUR, date: "2025-11-24"}}}}
+      - {when: offer_debit.ok, result: {verdict: ignored}, then: {calls: {offer_debit: {to: payment/L1}}}}
+      - {when: bank.debit_taken, data: {is_taken: true}, then: {state: applied, exceptions: []}}
+
+  - name: a debit that no invoice waits for is left to a person
+    steps:
+      - {when: payment.received, data: {amount: -119 EUR, may_be_refund: true}}
+      - {when: bank.debit_taken, data: {is_taken: false}, then: {exceptions: [{summary: 119.00 EUR went back}]}}
+
+  - name: a payment passes a debit on to its invoice
+    steps:
+      - when: payment.received
+      - {when: bank.debited, data: {debit: payment/D1, amount: 5 EUR, date: "2025-11-30"}, then: {calls: {decline_debit: {to: payment/D1}}}}
+      - run: true
+      - {when: bank.debited, data: {debit: payment/D2, amount: 5 EUR, date: "2025-11-30"}, then: {calls: {pass_debit: {to: invoice/INV1}}}}
+
+  - name: money for an invoice that is written off goes to the further one that it names
+    key: L1
+    steps:
+      - when: payment.received
+      - when: find_invoices.ok
+      - when: invoice.taken
+        data: {amount: 0 EUR, instead: {id: "2", number: INV2, open: 119 EUR}}
+        then: {calls: {offer: {to: invoice/INV2, data: {id: "2", reference: L1-2, amount: 119 EUR}}}}
+      - {when: invoice.taken, from: invoice/INV2, then: {state: applied}}
 
   - name: money from the provider goes to the first payout that takes it
     steps:

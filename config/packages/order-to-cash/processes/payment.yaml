@@ -61,6 +61,8 @@ fields:
   by_provider: bool
   disputes: [text]
   dispute: text
+  held: [{id: text, amount: money, date: date, is_booked?: bool, refusal?: text}]
+  creditors: [text]
   other: text
 
 personal:
@@ -72,7 +74,7 @@ personal:
 
 messages:
   payment.received: {is: event, starts: true, data: received_payment, out_of_turn: hold}
-  invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}, out_of_turn: hold}
+  invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text, instead?: invoice_match}, out_of_turn: hold}
   invoice.released: {is: event, data: {amount: money, why: text}, out_of_turn: hold}
   order.invoiced: {is: event, data: {numbers: [text], is_collected?: bool}, out_of_turn: hold}      # by the shop or a carrier
   payer.known: {is: event, data: {customers: [text]}, out_of_turn: ignore}
@@ -82,7 +84,10 @@ messages:
   payment.reopen: {is: command, data: {reason?: text}}                      # takes back "It is booked by hand"
   payment.refunded: {is: event, data: {id: text, amount: money, date: date}, out_of_turn: hold}
   payment.refund_failed: {is: event, data: {id: text, amount: money}, out_of_turn: hold}
-  payment.disputed: {is: event, data: {id: text, amount: money, status: text, reason: text}, out_of_turn: hold}
+  payment.disputed: {is: event, data: {id: text, amount: money, status: text, reason: text, date?: date}, out_of_turn: hold}
+  # A debit that resembles this payment, and an invoice's answer if this is the debit.
+  bank.debited: {is: event, data: bank_debit, out_of_turn: ignore}
+  bank.debit_taken: {is: event, data: {is_taken: bool}, out_of_turn: hold}
   payment.refund_booked: {is: event, data: {amount: money, by_bank?: bool}, out_of_turn: defer}
 
 head:
@@ -108,6 +113,8 @@ page:
   history:
     payment.received: "'The ' + (data.channel == 'transfer' ? 'bank' : data.channel) + ' reported ' + data.amount + ' from ' + data.payer + '.'"
     book_on_account.ok: "system + ' booked ' + input.amount + ' without an invoice.'"
+    move_disputed.ok: "system + ' moved ' + abs(input.amount) + (input.amount > 0 ? ' to the account for disputes.' : ' back to the clearing account.')"
+    bank.debit_taken: "data.is_taken ? 'It is the refund for ' + message.sender.replace('/', ' ') + '.' : null"
     invoice.taken: "default(data.amount, 0) == 0 ? null : data.amount + ' was applied to ' + message.sender.replace('/', ' ') + '.'"
     invoice.released: "data.amount == 0 ? null : data.amount + ' was unapplied from ' + message.sender.replace('/', ' ') + '.'"
     payment.refunded: "'The provider reported a refund of ' + data.amount + '.'"
@@ -157,6 +164,8 @@ rules:
     can_suggest: "has_role('receivables.suggest_invoices')"
     can_find_lost: "has_role('receivables.find_lost_payments')"
     can_find_payouts: "has_role('payments.find_payouts')"
+    can_adjust: "has_role('receivables.book_adjustment')"
+    name_payment: "'payment/' + key"
     list_order_keys: list_order_keys(text)
     list_payout_keys: "days.map(day, payout_key(amount, day))"
     choose_invoices: chosen_invoices(applied, key)
@@ -180,6 +189,10 @@ effects:
   book_on_account: {call: receivables.book_payment}
   tell_order: {send: {to: {entity: item}, event: payment.booked}, failure: exception}
   ask_for_credit: {send: {to: {entity: item}, event: invoice.credit_due}, failure: exception}
+  move_disputed: {call: receivables.book_adjustment, failure: exception}
+  offer_debit: {send: {to: {entity: item}, event: bank.debited}, failure: exception}
+  pass_debit: {send: {to: {entity: item}, event: bank.debited}, failure: exception}
+  decline_debit: {send: {to: {entity: item}, event: bank.debit_taken}, failure: exception}
   find_payouts: {call: payments.find_payouts, failure: exception}
   tell_payout: {send: {to: {process: payout, key: item}, command: payout.received}}
   confirm_payout: {send: {to: {process: payout, key: item}, command: payout.confirm}, failure: exception}
@@ -240,15 +253,20 @@ states:
       choices:
         Leave it applied: {retry: true}
 
+  moving: {interrupts: applied, call: [move_disputed]}
+
   contested:
     interrupts: applied
     hold:
       cause: "'Chargeback'"
-      reason: "payment.payer + ' disputes a payment of ' + payment.amount + ': ' + payment.dispute"
+      reason: >-
+        payment.payer + ' disputes a payment of ' + payment.amount + ': ' + payment.dispute + default(payment.held, [])
+        .map(one, has(one.refusal), '. Its ' + one.amount + ' are still on the clearing account: ' + without_step(one.refusal)).join('')
       missing: "['an answer at the payment provider']"
       owner: accounts-receivable
       choices:
         It is answered: {retry: true}
+        Try the booking again: {when: "default(payment.held, []).exists(one, has(one.refusal))", answer: move_again}
 
   awaiting_credit: {interrupts: applied, after: {1h: {due: credit_note}}}
 
@@ -280,6 +298,8 @@ states:
       owner: accounts-receivable
       choices:
         It is corrected by hand: {answer: booked_by_hand, ask: reason}
+
+  settling: {interrupts: offering, call: [offer_debit], after: {1h: {due: creditor}}}
 
   withdrawn:
     interrupts: offering

@@ -24,6 +24,18 @@ cases:
       - {run: true, then: {state: matched}}
       - {when: payout.failed, then: {exceptions: [{summary: had no effect}]}}
 
+  - name: a payout with converted payments is booked, and then asks for their exchange difference
+    key: po_1
+    steps:
+      - when: payout.received
+      - {when: sum_lines.ok, result: {gross: 600 EUR, fees: 17.70 EUR, other: 0 EUR, converted: 90 EUR, next: txn_9}}
+      - {when: sum_lines.ok, result: {gross: 400 EUR, fees: 11.80 EUR, other: 0 EUR, converted: 8 EUR}}
+      - {when: book_payout.ok, then: {exceptions: [{summary: has 98.00 EUR that the provider has converted}]}}
+      - {when: payout.adjust, data: {booked: 100}, then: {calls: {book_difference: {reference: po_1-X, amount: 2 EUR, account: exchange}}}}
+      - {when: book_difference.failed, detail: tables/erp.csv has no exchange, then: {exceptions: [{summary: has no exchange}]}}
+      - {when: payout.adjust, data: {booked: 97.5}, then: {calls: {book_difference: {amount: -0.50 EUR}}}}
+      - {when: book_difference.ok, result: {id: 2}, then: {state: matched, exceptions: []}}
+
   - name: the bank may be first
     steps:
       - when: payout.received

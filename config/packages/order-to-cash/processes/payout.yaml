@@ -15,6 +15,9 @@ fields:
   gross: money
   fees: money
   other: money
+  converted: money             # of `gross`, from other currencies
+  difference: money
+  decided: [decided_booking]
   provider: text
   is_stated: bool
   next: text
@@ -26,6 +29,7 @@ messages:
   payout.received: {is: command, starts: true, data: {amount: money, date: date, provider?: text, fees?: money}}
   payout.confirm: {is: command, data: {date: date}, out_of_turn: ignore}
   payout.failed: {is: event, starts: true, data: {reason: text}, out_of_turn: hold}
+  payout.adjust: {is: command, data: {booked: number}}      # what the clearing account has for the converted lines
 
 rules:
   use: payout
@@ -41,6 +45,7 @@ rules:
 effects:
   sum_lines: {call: payments.sum_payout, failure: exception}
   book_payout: {call: receivables.book_payout, failure: exception}
+  book_difference: {call: receivables.book_adjustment, failure: exception}
 
 states:
   new: {}
@@ -70,6 +75,28 @@ states:
 
   booking: {call: [book_payout]}
 
+  # The ERP has valued these payments at its own rates, so the payout has not emptied its share of the clearing account.
+  converted:
+    interrupts: booking
+    hold:
+      cause: "'Exchange difference of a payout'"
+      reason: >-
+        'payout ' + entity.key + ' is booked, and has ' + payout.converted + ' that the provider has converted from other currencies at its own rates'
+        + (has(payout.reason) ? '. The difference is not booked: ' + without_step(payout.reason) : '')
+      missing: "['the amount that the clearing account has for those payments, less their refunds']"
+      choices:
+        Book the difference:
+          when: "has_role('receivables.book_adjustment')"
+          command: payout.adjust
+          ask: {booked: {label: What the clearing account has for them, currency: payout.converted.currency}}
+          confirm:
+            books: [book_difference]
+            amount: "abs(money(data.booked, payout.converted.currency) - payout.converted)"
+            text: "system + ' will book an exchange ' + (data.booked > payout.converted.amount ? 'loss' : 'gain') + ' of ' + amount + '.'"
+        It is booked by hand: {answer: booked_by_hand, ask: reason}
+
+  adjusting: {interrupts: booking, call: [book_difference]}
+
   failed:
     hold:
       cause: "'Payout failed'"
@@ -93,7 +120,7 @@ close:
   currency: payout.amount.currency
   total: payout.amount
   parts:
-    booked: "payout.amount * (entity.status in ['matched', 'booked_by_hand'] ? 1 : 0)"
+    booked: "payout.amount * (entity.status in ['converted', 'adjusting', 'matched', 'booked_by_hand'] ? 1 : 0)"
     not_booked: "payout.amount * (entity.status in ['summing', 'unbooked', 'booking'] ? 1 : 0)"
     in_transit: "payout.amount * (entity.status in ['expected', 'missing'] ? 1 : 0)"
     failed: "payout.amount * (entity.status in ['failed', 'given_up'] ? 1 : 0)"

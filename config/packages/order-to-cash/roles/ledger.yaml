@@ -40,6 +40,7 @@ operations:
   save_credit: {guarded: true, input: ledger_request, returns: ledger_booking}                  # a credit note with `parts`
   save_money: {guarded: true, input: ledger_request, returns: ledger_booking}                   # payment, on_account or refund
   save_entry: {optional: true, guarded: true, input: ledger_request, returns: ledger_booking}   # payout or entry
+  save_debit: {optional: true, guarded: true, input: ledger_request, returns: ledger_booking}   # an invoice with `parts`, as those of its target
 
   # Posts the draft `booking`.
   post_booking: {optional: true, guarded: true, input: ledger_request, returns: ledger_booking}
@@ -98,10 +99,11 @@ shared:
       possible: {expect: [{that: "steps.plan.refusal == ''", else: steps.plan.refusal}]}
       request: {result: "merge(input, steps.plan.adds)"}
       sale: {when: has(input.order), unless: "!steps.plan.must_save", call: save_sale, with: steps.request}
-      credit: {when: has(input.parts), unless: "!steps.plan.must_save", call: save_credit, with: steps.request}
+      credit: {when: "has(input.parts) && input.kind != 'invoice'", unless: "!steps.plan.must_save", call: save_credit, with: steps.request}
+      debit: {when: "has(input.parts) && input.kind == 'invoice'", unless: "!steps.plan.must_save", call: save_debit, with: steps.request}
       money: {when: has(input.account), unless: "!steps.plan.must_save", call: save_money, with: steps.request}
       entry: {when: "input.kind in ['payout', 'entry']", unless: "!steps.plan.must_save", call: save_entry, with: steps.request}
-      saved: {result: "coalesce(steps.sale, steps.credit, steps.money, steps.entry, steps.request.booking)"}
+      saved: {result: "coalesce(steps.sale, steps.credit, steps.debit, steps.money, steps.entry, steps.request.booking)"}
       amounts: {result: "judge_booking(1, 'saved', steps.ledger, steps.request, steps.saved)"}
       # One that was found may be right for an earlier form of its order, and its customer may have it already.
       discarded: {when: steps.plan.must_save, unless: "!steps.amounts.must_discard", call: discard_booking, with: "merge(steps.request, {'booking': steps.saved})"}
@@ -160,6 +162,25 @@ shared:
         result: result.booking
     result: {id: steps.note.id, number: steps.note.number, total: steps.note.total, tax: steps.note.tax}
 
+  debit_invoice:
+    needs: save_debit
+    steps:
+      invoice:
+        call: book
+        with:
+          kind: "'invoice'"
+          reference: input.reference
+          customer_id: input.customer_id
+          date: input.date
+          total: input.total
+          tax: "input.total * 0 + sum(input.parts.map(part, part.tax))"
+          target_id: input.invoice_id
+          parts: input.parts
+          purpose?: input.purpose
+          reason: input.reason
+        result: result.booking
+    result: {id: steps.invoice.id, number: steps.invoice.number}
+
   book_payment:
     steps:
       booked:
@@ -202,6 +223,16 @@ shared:
         call: book
         with: {kind: "'payout'", reference: input.reference, date: input.date, total: input.amount, fees: input.fees, provider?: input.provider}
     result: {id: "default(steps.booked.booking.id, input.reference)"}
+
+  # It is booked as a payout of nothing, whose fees have another account.
+  book_adjustment:
+    needs: save_entry
+    steps:
+      booked:
+        call: book
+        with: {kind: "'payout'", reference: input.reference, date: input.date, total: "input.amount * 0", fees: input.amount, purpose: input.account,
+               provider?: input.provider}
+    result: {id: steps.booked.booking.id}
 
   find_lost_payments:
     needs: find_invoices

@@ -33,10 +33,11 @@ operations:
     returns: {payouts: [{id: text, date: date}]}
 
   # Adds up one page of a payout's lines: `gross` is payments less refunds and chargebacks, and `other` is what is neither that nor a fee.
+  # `converted` is the part of `gross` that customers paid in other currencies.
   sum_payout:
     optional: true
     input: {id: text, currency: text, after?: text}
-    returns: {gross: money, fees: money, other: money, provider?: text, next?: text}
+    returns: {gross: money, fees: money, other: money, converted?: money, provider?: text, next?: text}
 
 # With `--set payment=…`, the id of a test payment, one unit of the currency is paid back.
 verify:

@@ -97,6 +97,12 @@ operations:
     input: {reference: text, customer_id: text, date: date, order: order}
     returns: {id: text, number: text, total: money, tax: money}
 
+  # Posts an invoice of `parts` to the customer of an invoice, with that one's accounts and taxes. It takes back a credit note with this `purpose`.
+  debit_invoice:
+    optional: true
+    input: {reference: text, invoice_id: text, customer_id: text, date: date, reason: text, parts: [part], total: money, purpose?: text}
+    returns: {id: text, number: text}
+
   # For the setting `check_credit`: what a customer owes, and their limit if they have one, in the company's currency.
   read_credit:
     optional: true
@@ -112,6 +118,13 @@ operations:
   book_payout:
     optional: true
     input: {reference: text, date: date, amount: money, fees: money, provider?: text}
+    returns: {id: text}
+
+  # Moves `amount` from the clearing account to `account`, or back if it is negative. `account` is `disputes` for money that a provider
+  # holds back, or `exchange` for a loss by its conversion.
+  book_adjustment:
+    optional: true
+    input: {reference: text, date: date, amount: money, account: text, provider?: text}
     returns: {id: text}
 
   # Shows a link for paying on the invoice.

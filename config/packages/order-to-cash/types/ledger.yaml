@@ -64,7 +64,7 @@ types:
     is_part?: bool
     parts?: [part]
     goods?: [credited_goods]
-    purpose?: text
+    purpose?: text             # discount or write_off for `parts`; of a payout, disputes or exchange: the account that gets its `fees`
     reason?: text
     account?: text
     provider?: text
@@ -75,3 +75,6 @@ types:
     target?: ledger_target
     context?: map
     rest?: money               # of `apply`, for `apply_booking`; it may be zero
+
+  # A booking that was decided here, and that no shop or provider reports. It explains its own difference in the tie-out.
+  decided_booking: {reference: text, amount: money, kind: text}

@@ -32,3 +32,7 @@ types:
     payer_key?: text           # stands for the payer's account
     doubt?: text               # why it pays nothing until a person says so
     returns?: text             # the key of the payment that it takes back
+    may_be_refund?: bool       # a debit is first offered to the invoices that wait for a refund
+
+  # Money that has left the bank account. `debit` is the id of its record.
+  bank_debit: {debit: text, amount: money, date: date}

@@ -327,34 +327,46 @@ impl InvoiceStory {
 
 impl Story for InvoiceStory {
     const PROCESS: &'static str = "invoice";
-    // The release takes no refusal after a write as one. The cases of the process reach this.
-    const UNREACHED: &'static [&'static str] =
-        &["choice payment_refused: It is removed from the ERP; leave it unapplied"];
+    // The release takes no refusal after a write as one. It also knows neither recoveries nor debits. The cases of the process reach these.
+    const UNREACHED: &'static [&'static str] = &[
+        "choice payment_refused: It is removed from the ERP; leave it unapplied",
+        "state recovering",
+        "effect recover",
+        "effect answer_debit",
+    ];
     const LENGTH: usize = 60;
     // The release overwrote these also on its way past the states that use them. Holds, the close and calls show them where they count.
     const UNCOMPARED: &'static [&'static str] = &["field trouble", "field taken", "field credit"];
 
     fn list_companies() -> Vec<Company> {
+        const DEBIT: &str = "receivables.debit_invoice";
         let terms = "{settings: {cash_discount: 2, tolerance: [3 EUR, 100 JPY], remind_after: [1d]}, \
                      hooks: {is_day_off: \"day.endsWith('5')\", \
                      reminder_waits: \"[duration('2d'), duration('5d')]\", reminder_subject: \"'Reminder ' + string(reminder)\"}}";
         vec![
-            Company { name: "whole", ..Company::default() },
-            Company { name: "terms", uses: terms, more: "zone: America/New_York\n", ..Company::default() },
+            Company { name: "whole", lacks: &[DEBIT], ..Company::default() },
+            Company {
+                name: "terms",
+                lacks: &[DEBIT],
+                uses: terms,
+                more: "zone: America/New_York\n",
+                ..Company::default()
+            },
             Company {
                 name: "only an ERP",
-                lacks: &["payments", "tax", "mail", "receivables.reverse_payment"],
+                lacks: &[DEBIT, "payments", "tax", "mail", "receivables.reverse_payment"],
                 uses: "{settings: {tolerance: [1 EUR], remind_after: [2d, 1d]}}",
                 ..Company::default()
             },
             Company {
                 name: "no reminders",
-                lacks: &["payments.collect", "payments.close_pay_link", "receivables.add_pay_link"],
+                lacks: &[DEBIT, "payments.collect", "payments.close_pay_link", "receivables.add_pay_link"],
                 uses: "{settings: {cash_discount: 2, remind_after: []}}",
                 ..Company::default()
             },
             Company {
                 name: "switched on later",
+                lacks: &[DEBIT],
                 uses: "{settings: {remind_after: [1d, 1d]}}",
                 switches: r#"{"roles.mail": "2027-01-06T00:00:00Z", "roles.payments": "2027-01-04T09:00:10Z"}"#,
                 is_corrected: true,

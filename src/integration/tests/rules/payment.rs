@@ -205,25 +205,37 @@ impl Story for PaymentStory {
     // Each is now stored only where a hold can show it, and holds are compared.
     const UNCOMPARED: &'static [&'static str] = &["field trouble", "field suggestions"];
     // No history has a restore, so the companies lack the search that the release did not have. The process's cases cover it.
-    const UNREACHED: &'static [&'static str] =
-        &["effect find_lost", "effect find_lost_on_invoices", "state checking"];
+    // The same holds for the account for disputes, and for debits that settle a refund.
+    const UNREACHED: &'static [&'static str] = &[
+        "effect find_lost",
+        "effect find_lost_on_invoices",
+        "state checking",
+        "effect move_disputed",
+        "state moving",
+        "choice contested: Try the booking again",
+        "effect offer_debit",
+        "effect pass_debit",
+        "effect decline_debit",
+        "state settling",
+    ];
     // The empty transitions for a letter that has arrived.
     const HARMLESS_FAULTS_MAX: usize = 4;
 
     fn list_companies() -> Vec<Company> {
         const LOST: &str = "receivables.find_lost_payments";
+        const ADJUST: &str = "receivables.book_adjustment";
         let company = |name, lacks, uses| Company { name, lacks, uses, ..Company::default() };
         vec![
-            company("whole", &[LOST], "{settings: {own_shops: [shop]}}"),
+            company("whole", &[LOST, ADJUST], "{settings: {own_shops: [shop]}}"),
             company(
                 "no second look",
-                &[LOST, "receivables.suggest_invoices"],
+                &[LOST, ADJUST, "receivables.suggest_invoices"],
                 "{settings: {own_shops: [shop, crm], end_after: 30d}}",
             ),
-            company("no provider", &[LOST, "payments"], "{settings: {own_shops: [shop]}}"),
+            company("no provider", &[LOST, ADJUST, "payments"], "{settings: {own_shops: [shop]}}"),
             company(
                 "no list of payouts",
-                &[LOST, "payments.find_payouts", "receivables.reverse_payment"],
+                &[LOST, ADJUST, "payments.find_payouts", "receivables.reverse_payment"],
                 "",
             ),
         ]

@@ -54,7 +54,11 @@ functions:
   odoo_account_use:
     takes: {row: map, books: map}
     returns?: text
-    is: "coalesce(books.in_journal[string(row.journal_id[0]) + '/' + string(row.account_id[0])], books.accounts[string(row.account_id[0])], null)"
+    let:
+      own: "default(books.accounts[string(row.account_id[0])], null)"
+    is: "own == 'gift_cards' ? own : coalesce(books.in_journal[string(row.journal_id[0]) + '/' + string(row.account_id[0])], own, null)"
+    examples:
+      - {row: {journal_id: [5, Gift cards], account_id: [9, Liability]}, books: {accounts: {"9": gift_cards}, in_journal: {5/9: other}}, is: gift_cards}
 
   odoo_limits:
     takes: {money: list, payments: list, taxes: list, has_kits: bool}

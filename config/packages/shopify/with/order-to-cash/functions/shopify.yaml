@@ -134,6 +134,16 @@ functions:
       money: "shopify_refunded(refund, false) + shopify_refunded(refund, true)"
     is: "money == 0 || shopify_unpaid(sale) == 0 ? 0 : math.greatest(0, sum(refund.items.map(one, one.net + one.tax)) - money)"
 
+  shopify_awaits_refund:
+    takes: {sale: shopify_sale}
+    returns: bool
+    is: "sale.refunds.exists(refund, shopify_is_pending(refund))"
+
+  shopify_is_pending:
+    takes: {refund: shopify_refund}
+    returns: bool
+    is: "refund.transactions.exists(one, !(one.status in ['success', 'failure', 'error']))"
+
   shopify_edits_add_up:
     takes: {sale: shopify_sale}
     returns: bool
@@ -201,7 +211,7 @@ functions:
     takes: {refund: shopify_refund, by_bank: bool}
     returns: number
     is: >-
-      refund.transactions.exists(one, !(one.status in ['success', 'failure', 'error'])) ? 0
+      shopify_is_pending(refund) ? 0
       : sum(refund.transactions.map(one, one.status == 'success' && (shopify_paid_to(one.gateway) == 'bank') == by_bank, one.amount))
 
   # A share of parts, in proportion to their amounts.

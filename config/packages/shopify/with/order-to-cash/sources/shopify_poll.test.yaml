@@ -68,6 +68,34 @@ cases:
          refunds: []}
     quarantined: tables/shopify_gateways.csv
 
+  - name: an exchange waits while its refund is pending, and asks nobody
+    type: order
+    body:
+      timezone: America/Denver
+      order:
+        {legacyResourceId: "1", name: "#1001", edited: false, processedAt: "2099-02-28T20:00:00Z", updatedAt: "2099-03-09T09:00:00Z", cancelledAt: null,
+         poNumber: null, email: anna@example.com, customer: null, billingAddress: null, shippingAddress: null, presentmentCurrencyCode: USD,
+         taxesIncluded: false, dutiesIncluded: false, displayFinancialStatus: PAID, displayFulfillmentStatus: FULFILLED, additionalFees: [],
+         totalPriceSet: {presentmentMoney: {amount: "172.8"}}, totalTaxSet: {presentmentMoney: {amount: "12.8"}},
+         currentTotalPriceSet: {presentmentMoney: {amount: "64.8"}}, shippingLines: {pageInfo: {hasNextPage: false}, nodes: []},
+         fulfillments: [{status: SUCCESS, createdAt: "2099-03-01T02:00:00Z"}],
+         lineItems: {nodes: [
+           {id: L1, sku: A, name: A, quantity: 1, originalUnitPriceSet: {presentmentMoney: {amount: "100.0"}}, duties: [],
+            taxLines: [{rate: 0.08, channelLiable: false, priceSet: {presentmentMoney: {amount: "8.0"}}}]},
+           {id: L2, sku: B, name: B, quantity: 1, originalUnitPriceSet: {presentmentMoney: {amount: "60.0"}}, duties: [],
+            taxLines: [{rate: 0.08, channelLiable: false, priceSet: {presentmentMoney: {amount: "4.8"}}}]}]},
+         transactions: [
+           {kind: SALE, status: SUCCESS, gateway: gift_card, processedAt: "2099-02-28T20:00:00Z", paymentId: null, receiptJson: '{}',
+            amountSet: {presentmentMoney: {amount: "8.0"}}},
+           {kind: SALE, status: SUCCESS, gateway: shopify_payments, processedAt: "2099-02-28T20:00:00Z", paymentId: null, receiptJson: '{}',
+            amountSet: {presentmentMoney: {amount: "100.0"}}}],
+         refunds: [{legacyResourceId: "41", processedAt: "2099-03-09T09:00:00Z", note: null, refundShippingLines: {nodes: []},
+           transactions: {pageInfo: {hasNextPage: false}, nodes: [
+             {kind: REFUND, status: PENDING, gateway: shopify_payments, amountSet: {presentmentMoney: {amount: "43.2"}}}]},
+           refundLineItems: {pageInfo: {hasNextPage: false}, nodes: [{lineItem: {id: L1}, quantity: 1, restockType: RETURN,
+             subtotalSet: {presentmentMoney: {amount: "100.0"}}, totalTaxSet: {presentmentMoney: {amount: "8.0"}}}]}}]}
+    then: []
+
   - name: an exchange for something cheaper is paid by the goods that came back, and the refund is the rest
     type: order
     body:

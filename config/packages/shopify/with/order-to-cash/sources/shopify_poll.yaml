@@ -26,9 +26,12 @@ messages:
       an order may have at most 5,250 lines, and a refund 250: shopify_is_whole(body)
       its payment gateway must be in tables/shopify_gateways.csv: >-
         default(body.order.test, false) || size(shopify_unknown_gateways(shopify_polled_charges(body.order.transactions, body.timezone).map(one, one.gateway))) == 0
-      an edited order must add up with what was paid, or be booked by hand: shopify_edits_add_up(shopify_polled_sale(body))
+      an edited order must add up with what was paid, or be booked by hand: >-
+        cel.bind(sale, shopify_polled_sale(body), shopify_edits_add_up(sale) || shopify_awaits_refund(sale))
       an order whose tax a marketplace pays must be booked by hand: "!shopify_has_channel_tax(shopify_polled_sale(body).items)"
     send:
+      # An edit adds up only once its refund has gone through, and the order is then listed again.
       - event: order.reported
+        when: shopify_edits_add_up(shopify_polled_sale(body))
         to: {process: order, key: "system_name() + '-' + to_key(body.order.name)"}
         map: shopify_report(shopify_polled_sale(body))

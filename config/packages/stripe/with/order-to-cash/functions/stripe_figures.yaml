@@ -71,4 +71,6 @@ functions:
       fee: "stripe_money(line.fee, line.currency)"
       converted: "original == null ? null : true"
       references: "distinct(ids + stripe_named_documents(default(source.metadata, {}))).filter(one, one != '' && one != id)"
+      chargeback?: "line.reporting_category in ['dispute', 'dispute_reversal'] ? default(source.id, null) : null"
+      lost?: "line.reporting_category == 'dispute' && default(source.status, '') in ['lost', 'prevented'] ? true : null"
       payout: payout

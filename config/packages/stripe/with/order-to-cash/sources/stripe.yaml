@@ -22,6 +22,18 @@ secrets:
   - {id: current, ref: "env:STRIPE_WEBHOOK_SECRET"}
 intake: 256 MiB
 
+# The poll brings the events that the webhook has lost.
+poll:
+  call: stripe.list_money_events
+  every: 5m
+  start: "1999-12-31T00:00:00Z"
+  items: result.events
+  by: {time: timestamp(item.created), next: result.next, overlap: 10m}
+  more: result.more
+  id: item.id
+  message: charge
+  message_of: item.data.object.object
+
 messages:
   charge:
     require:
@@ -83,6 +95,7 @@ messages:
           amount: "stripe_money(body.data.object.amount, body.data.object.currency)"
           status: stripe_dispute_status(body.data.object)
           reason: body.data.object.reason
+          date: "date(timestamp(body.created), company_zone())"
 
   # One that is `pending`, `in_transit` or `canceled` has brought the bank nothing. One that is paid can still fail.
   payout:

@@ -1,6 +1,16 @@
 # Conversions of Stripe Billing's objects.
 
 functions:
+  # Stripe makes a product for each one-off line, and nobody can give that metadata. Without a SKU, a line is booked like a fee.
+  stripe_sku:
+    takes: {product: map}
+    returns?: text
+    is: >-
+      coalesce(or_null(default(product.metadata.sku, '')), lookup('stripe_products', product.id, 'sku'), lookup('stripe_products', product.name, 'sku'),
+      lookup('stripe_products', '*', 'sku'), null)
+    examples:
+      - {product: {id: prod_1, name: Seat, metadata: {sku: SEAT}}, is: SEAT}
+
   # `rates` are Stripe's tax rates by id, and `skus` those of its products. Inclusive tax is part of a line's amount.
   stripe_to_line:
     takes: {line: map, currency: text, rates: map, skus: map}

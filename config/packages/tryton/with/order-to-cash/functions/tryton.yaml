@@ -43,7 +43,7 @@ functions:
     takes: {wanted: ledger_request}
     returns: list
     is: >-
-      ['OR'] + (tryton_is_invoice(wanted) ? [tryton_invoice_domain(wanted.reference)] : []) + (has(wanted.apply) ? [['id', '=', int(wanted.target_id)]] : [])
+      ['OR'] + (tryton_is_invoice(wanted) ? [tryton_invoice_domain(wanted.reference)] : []) + (has(wanted.apply) || has(wanted.parts) ? [['id', '=', int(wanted.target_id)]] : [])
       + (has(wanted.sales_order_id) && !default(wanted.is_part, false) ? [[['sales', 'in', [int(wanted.sales_order_id)]], tryton_is_live()]] : [])
 
   # It also finds the move by which `reverse_payment` has taken that one back.

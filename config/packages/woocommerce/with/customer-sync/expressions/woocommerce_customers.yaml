@@ -8,7 +8,8 @@ expressions:
     {'name': woocommerce_customer_name(row), 'email': to_text(row.email), 'phone': to_text(row.billing.phone),
     'billing': pick_address(row.billing, ['address_1', 'address_2', 'city', 'postcode', 'country'])}
   woocommerce_customer_name(row): >-
-    coalesce(to_text(row.billing.company), join_names(row.first_name, row.last_name), join_names(row.billing.first_name, row.billing.last_name), row.email)
+    decode_entities(coalesce(to_text(row.billing.company), join_names(row.first_name, row.last_name),
+    join_names(row.billing.first_name, row.billing.last_name), row.email))
 
   woocommerce_customer_values(input, as_company): >-
     cel.bind(person, is_changed(input, ['name']) && !as_company ? {'first_name': first_name(input.name), 'last_name': last_name(input.name)}

@@ -3,7 +3,7 @@
 expressions:
   woocommerce_to_item(row): >-
     keep_price(sync_prices(), 'price',
-    {'id': string(row.id), 'changed_at': timestamp(row.date_modified_gmt + 'Z'), 'sku': to_text(row.sku), 'name': to_text(row.name.replace('&amp;', '&')),
+    {'id': string(row.id), 'changed_at': timestamp(row.date_modified_gmt + 'Z'), 'sku': to_text(row.sku), 'name': to_text(decode_entities(row.name)),
      'price': to_price(row.regular_price), 'archived': row.status == 'private'})
 
   # A variation without a SKU of its own shows that of its product.

@@ -72,7 +72,16 @@ functions:
       fields: "{'street': 'address_1', 'street2': 'address_2', 'city': 'city', 'region': 'state', 'postal_code': 'postcode', 'country': 'country'}"
     is: >-
       or_null(address.address_1) == null && or_null(address.country) == null ? null : merge(fields.transformMap(ours, theirs, or_null(address[theirs])),
-      {'name': coalesce(or_null(address.company), or_null(address.first_name + ' ' + address.last_name), null)})
+      {'name': woocommerce_name(address)})
+
+  # The firm of an address, or else its person, as plain text.
+  woocommerce_name:
+    takes: {address: map}
+    returns?: text
+    is: "or_null(decode_entities(default(or_null(address.company), address.first_name + ' ' + address.last_name)))"
+    examples:
+      - {address: {company: Smith &amp; Sons, first_name: Ada, last_name: Smith}, is: Smith & Sons}
+      - {address: {company: "", first_name: "", last_name: ""}, is: null}
 
   # A compound tax is on the price with the other taxes.
   woocommerce_rate:
@@ -126,7 +135,8 @@ functions:
       sku: "or_null(default(line.sku, null))"
       shipping: has(line.method_title)
       quantity: "default(line.quantity, 1)"
-      description: "coalesce(or_null(default(line.name, null)), or_null(default(line.method_title, null)), has(line.method_title) ? 'Shipping' : 'Fee')"
+      description: >-
+        decode_entities(coalesce(or_null(default(line.name, null)), or_null(default(line.method_title, null)), has(line.method_title) ? 'Shipping' : 'Fee'))
       discount: "has(line.subtotal) ? woocommerce_number(line.subtotal) - net : 0"
       discount_tax: "has(line.subtotal) ? woocommerce_number(line.subtotal_tax) - tax : 0"
 
@@ -197,7 +207,7 @@ functions:
       own:
         id: "system_name() + '-' + string(refund.id)"
         amount: "money(refund.amount, currency)"
-        reason: or_null(refund.reason)
+        reason: "or_null(decode_entities(default(refund.reason, '')))"
         parts: "woocommerce_refund_parts(woocommerce_items(refund, rates, cent), money(refund.amount, currency), currency)"
         goods: "woocommerce_refunded(refund).map(line, {'sku': line.sku.trim(), 'quantity': -line.quantity, 'net': round(price(-dec(line.total), currency))})"
     is: "merge(woocommerce_moment(refund, 'date_created'), own)"
@@ -247,6 +257,25 @@ functions:
       + (order.date_paid == null || order.status == 'failed' || dec(order.total) == 0 || woocommerce_paid_to(order) == 'bank' ? []
       : [merge(woocommerce_moment(order, 'date_paid'), rest)])
 
+  # The one country whose rates an order has. A rate's code is its country, state, name and priority, without the empty ones
+  # (WC_Tax::get_rate_code). So a rate for all countries begins with its name, which may look like a country.
+  woocommerce_tax_country:
+    takes: {order: map}
+    returns?: text
+    let:
+      countries: "distinct(flatten(order.tax_lines.map(line, regex.extractAll(default(line.rate_code, ''), '^([A-Z]{2})-.+-[0-9]+$'))))"
+    is: "size(countries) == 1 && !(countries[0] in ['EU', 'UK']) ? countries[0] : null"
+    examples:
+      - {order: {tax_lines: [{rate_code: NL-VAT 21-1}, {rate_code: NL-VAT 9-1}]}, is: NL}
+      - {order: {tax_lines: [{rate_code: US-CA-STATE TAX-1}]}, is: US}
+      - {order: {tax_lines: [{rate_code: VAT-1}]}, is: null}
+
+  # The shop charges its own country's tax for these methods (`woocommerce_local_pickup_methods` in WC_Customer::get_taxable_address).
+  woocommerce_is_picked_up:
+    takes: {order: map}
+    returns: bool
+    is: "order.shipping_lines.exists(line, default(line.method_id, '') in ['local_pickup', 'legacy_local_pickup', 'pickup_location'])"
+
   # `cent` is the smallest amount of the shop, which may have fewer decimals than its currency.
   # An order that is refunded in full before it has left counts as cancelled.
   woocommerce_report:
@@ -260,20 +289,22 @@ functions:
       gap: "woocommerce_gap(order, items, cent)"
       shipped: "woocommerce_stage(order) == 'shipped' || order.date_completed != null"
       cancelled: "woocommerce_stage(order) == 'cancelled' || order.status == 'refunded' && !shipped"
+      stated: woocommerce_tax_country(order)
+      taxed_in: "stated == coalesce(or_null(order.shipping.country), or_null(order.billing.country), stated) ? null : stated"
     is:
       order:
         number: order.number
         date: "order.date_created.substring(0, 10)"
         ship_to: woocommerce_address(order.shipping)
+        taxed_in?: taxed_in
+        picked_up?: "taxed_in != null && woocommerce_is_picked_up(order) ? true : null"
         customer:
           id: "order.customer_id == 0 || or_null(order.billing.company) != null ? null : string(order.customer_id)"
           company?: "or_null(order.billing.company) != null ? true : null"
           email: or_null(order.billing.email)
           tax_id: "(vat_number_fields().map(name, woocommerce_meta(order, name)).filter(id, id != null) + [null])[0]"
           address: woocommerce_address(order.billing)
-          name: >-
-            coalesce(or_null(order.billing.company), or_null(order.billing.first_name + ' ' + order.billing.last_name),
-            or_null(order.billing.email), 'Guest')
+          name: "coalesce(woocommerce_name(order.billing), or_null(order.billing.email), 'Guest')"
         lines: "woocommerce_lines(merge(order, {'total': dec(order.total) + gap}), items, tax, cent)"
         tax: "money(tax, order.currency)"
         total: "money(dec(order.total) + gap, order.currency)"

@@ -83,6 +83,7 @@ functions:
       id: "default(stripe_id, system_name() + '-' + string(document.id))"
       at: "at + 'Z'"
       amount: amount
+      assumed: "amount > 0"
       via: "route == 'bank' ? 'bank' : 'provider'"
       provider: "route == 'stripe' ? 'stripe' : route == 'bank' ? null : method"
 
@@ -119,6 +120,8 @@ functions:
       currency: order.currency
       places: "math.least(shop_decimals, decimals(currency))"
       placed_at: "order.date_created_gmt + 'Z'"
+      # The privacy eraser overwrites the names, and marks the order (WC_Privacy_Erasers::remove_order_personal_data).
+      is_erased: "order.meta_data.exists(one, one.key == '_anonymized' && one.value == 'yes')"
       stage: "lookup('woocommerce_statuses', order.status, 'stage')"
       shipped_at: "order.date_completed_gmt != null ? order.date_completed_gmt + 'Z' : stage == 'shipped' ? order.date_modified_gmt + 'Z' : null"
       lines: "order.line_items + order.shipping_lines + order.fee_lines"
@@ -130,15 +133,15 @@ functions:
       number: order.number
       link: "'../../../wp-admin/post.php?action=edit&post=' + string(order.id)"
       customer:
-        name: "coalesce(or_null(order.billing.company), or_null(order.billing.first_name + ' ' + order.billing.last_name), null)"
-        email: or_null(order.billing.email)
-      country: "coalesce(or_null(order.shipping.country), or_null(order.billing.country), null)"
+        name: "is_erased ? null : woocommerce_name(order.billing)"
+        email: "is_erased ? null : or_null(order.billing.email)"
+      country: "coalesce(woocommerce_tax_country(order), or_null(order.shipping.country), or_null(order.billing.country), null)"
       placed_at: placed_at
       shipped_at: shipped_at
       cancelled_at: "stage == 'cancelled' ? order.date_modified_gmt + 'Z' : null"
       total: "money(dec(order.total) + redeemed, currency)"
       taxes: taxes
-      tips: "money(sum(order.fee_lines.map(line, default(line.name, '') in tip_fees() && dec(line.total_tax) == 0, dec(line.total))), currency)"
+      tips: "money(sum(order.fee_lines.map(line, decode_entities(default(line.name, '')) in tip_fees() && dec(line.total_tax) == 0, dec(line.total))), currency)"
       credits: "refunds.map(refund, dec(refund.amount) != 0, woocommerce_stated_credit(refund, taxes, places, currency))"
       payments: >-
         (order.date_paid_gmt == null ? [] : woocommerce_stated_payments(order, refunds)) + (redeemed == 0 ? []

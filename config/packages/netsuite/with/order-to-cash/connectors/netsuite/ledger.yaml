@@ -76,6 +76,9 @@ operations:
         call: query
         with: {sql: "'SELECT id FROM customer WHERE id = ' + string(int(input.customer_id))"}
         result: "size(result.rows) == 0 ? steps.source.customer_id : null"
+      named:
+        each: "input.kind == 'payout' ? list_payout_debits(input).map(one, find_account_row(table('netsuite'), one.use, input)) : []"
+        expect: [{that: "item.value != ''", else: "'tables/netsuite.csv has no ' + item.name"}]
       accounts:
         each: "input.kind == 'payout' ? list_payout_debits(input) : []"
         call: find_account

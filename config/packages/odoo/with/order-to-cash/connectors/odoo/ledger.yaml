@@ -89,6 +89,7 @@ operations:
           ref: odoo_order_text(input.order)
           partner_id: int(steps.heading.customer.id)
           partner_shipping_id: steps.heading.ship_to
+          fiscal_position_id?: steps.heading.position
           currency_id: steps.currency.id
           invoice_date: input.date
           invoice_payment_term_id?: steps.heading.terms
@@ -127,7 +128,7 @@ operations:
       values:
         when: steps.is_new
         result:
-          move_type: "'out_refund'"
+          move_type: odoo_move_type(input.kind)
           invoice_origin: input.reference
           ref: "input.target.number + ', ' + input.reason"
           partner_id: int(input.target.customer_id)
@@ -138,6 +139,11 @@ operations:
             steps.lines.map(line, [0, 0, merge({'name': input.reason, 'account_id': default(steps.account, line.account_id), 'quantity': line.quantity,
             'price_unit': line.price, 'tax_ids': [[6, 0, line.tax_ids]]}, default(line.values, {}))])
       saved: {call: save_draft, with: {wanted: input, values?: steps.values, taxes: odoo_wanted(steps.lines)}}
+    result: steps.saved
+
+  save_debit:
+    steps:
+      saved: {call: save_credit, with: input}
     result: steps.saved
 
   save_money:
@@ -173,12 +179,14 @@ operations:
     steps:
       clearing: {call: find_method, with: {account: "'clearing'", provider?: input.provider, type: "'inbound'"}}
       bank: {call: find_method, with: {account: "'bank'", type: "input.total < 0 ? 'outbound' : 'inbound'"}}
-      fees: {when: "input.fees != 0", call: find_accounts, with: {codes: "[odoo_setting('fees_account')]"}}
+      cost: {result: "find_account_row(table('odoo'), default(input.purpose, 'fees') + '_account', input)"}
+      named: {expect: [{that: "input.fees == 0 || steps.cost.value != ''", else: "'tables/odoo.csv has no ' + steps.cost.name"}]}
+      fees: {when: "input.fees != 0", call: find_accounts, with: {codes: "[steps.cost.value]"}, result: "result[steps.cost.value][0].id"}
       currency: {call: find_currency, with: {code: input.total.currency}}
       items:
         result: >-
           [['Payout', steps.bank.account, input.total], ['Payout', steps.clearing.account, -input.total]] + (input.fees == 0 ? []
-          : [['Fees', steps.fees[odoo_setting('fees_account')][0].id, input.fees], ['Fees', steps.clearing.account, -input.fees]])
+          : [[name_payout_cost(input), steps.fees, input.fees], [name_payout_cost(input), steps.clearing.account, -input.fees]])
       created:
         when: "!has(input.booking)"
         call: create

@@ -69,7 +69,7 @@ operations:
       tax_id: {result: "default(input.order.customer.tax_id, '').upper()"}
       home: {result: "find_home(table('odoo_taxes'))"}
       is_billed: {result: "steps.home != '' && steps.tax_id.startsWith(steps.home) || !has(input.order.ship_to)"}
-      address: {result: "steps.is_billed ? default(input.order.customer.address, {}) : input.order.ship_to"}
+      address: {result: "has(input.order.taxed_in) ? {'country': input.order.taxed_in} : steps.is_billed ? default(input.order.customer.address, {}) : input.order.ship_to"}
       region: {result: "default(steps.address.region, '')"}
       regions: {result: "['|', '|', ['state_ids', '=', false], ['state_ids.code', '=', steps.region], ['state_ids.name', '=', steps.region]]"}
       found:
@@ -173,8 +173,14 @@ operations:
         when: "!has(input.sales_order_id)"
         call: confirm_position
         with: {position: steps.customer.position, lines: input.lines, order: input.order}
+      # Odoo would detect the position of the address, with that country's accounts.
+      taxed_as:
+        when: "has(input.order.taxed_in) && odoo_id(steps.customer.position) == null"
+        call: detect_position
+        with: {order: input.order}
+        result: {id: "default(result.position[0], false)"}
       ship_to: {call: ensure_ship_to, with: {customer_id: steps.customer.id, order: input.order, hint?: input.hint}}
-    result: {customer: steps.customer, ship_to: steps.ship_to.id, terms?: steps.terms.id}
+    result: {customer: steps.customer, ship_to: steps.ship_to.id, terms?: steps.terms.id, position?: steps.taxed_as.id}
 
   # Returns the order's lines with Odoo's ids. With `sales_order_id`, products and taxes are those of the sales order.
   # `tax_ids` is null where Odoo chooses the taxes.

@@ -34,6 +34,7 @@ operations:
           client_order_ref: odoo_order_text(input.order)
           partner_id: int(steps.heading.customer.id)
           partner_shipping_id: steps.heading.ship_to
+          fiscal_position_id?: steps.heading.position
           pricelist_id: "default(steps.price_list.rows[0].id, false)"
           order_line: >-
             cel.bind(taxes, odoo_names().sale_taxes, steps.resolved.lines.map(line, [0, 0, merge(merge(

@@ -72,7 +72,7 @@ operations:
         known: "input.kind == 'payment' && has(input.hint) ? {'rows': [], 'is_partial': false} : null"
         with: {kind: steps.kind, where: steps.where, reference: input.reference}
       linking:
-        when: "steps.target != null && input.kind != 'payment' && size(steps.found.rows) > 0"
+        when: "steps.target != null && !(input.kind in ['payment', 'invoice']) && size(steps.found.rows) > 0"
         result: "quickbooks_filter('Payment', input, steps.target)"
       links: {when: steps.linking != null, call: find_marked, with: {kind: "'Payment'", where: steps.linking, reference: input.reference}}
       accounts:
@@ -120,6 +120,11 @@ operations:
           members:
             CustomerMemo: {value: "'For invoice ' + input.target.number"}
             ShipAddr?: "has(input.context.target.ShipAddr) ? input.context.target.ShipAddr.transformMap(field, text, field != 'Id', text) : null"
+    result: steps.saved
+
+  save_debit:
+    steps:
+      saved: {call: save_credit, with: input}
     result: steps.saved
 
   # A refund is an expense to the receivables. A refund receipt would take the revenue back a second time.

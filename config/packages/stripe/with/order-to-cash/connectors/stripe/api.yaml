@@ -24,6 +24,7 @@ operations:
       charge?: input.charge
       payout?: input.payout
       customer?: input.customer
+      "created[gte]?": input.created_from
       "arrival_date[gte]?": input.arrives_from
       "arrival_date[lt]?": input.arrives_before
     result: {items: body.data, more: body.has_more}

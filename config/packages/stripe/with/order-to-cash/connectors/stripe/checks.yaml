@@ -4,12 +4,12 @@ extends: stripe
 
 checks:
   rights of the key:
-    each: "['payment_links', 'products', 'payment_intents', 'charges', 'refunds', 'payouts', 'balance_transactions']"
+    each: "['payment_links', 'products', 'payment_intents', 'charges', 'refunds', 'payouts', 'balance_transactions', 'events']"
     call: list_objects
     with: {kind: item}
     fix: >-
       Under Developers, API keys, let the key write Payment Links, Products, Prices and Refunds, and read Payment Intents, Charges,
-      Payouts and the balance.
+      Payouts, Events and the balance.
 
   automatic payouts:
     call: read_account

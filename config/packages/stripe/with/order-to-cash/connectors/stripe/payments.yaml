@@ -133,9 +133,20 @@ operations:
           - {that: "result.currency == input.currency", else: "'the payout is in ' + result.currency + ', not in ' + input.currency"}
       page: {call: list_objects, with: {kind: "'balance_transactions'", payout: input.id, "after?": input.after}}
       lines: {result: "steps.page.items.filter(line, line.source != input.id)"}                   # the payout is one of its own lines
+      converted: {result: "steps.lines.filter(line, stripe_line_kind(line) == 'gross' && default(line.exchange_rate, null) != null)"}
     result:
       gross: "stripe_money(sum(steps.lines.map(line, stripe_line_kind(line) == 'gross', line.amount)), input.currency)"
       fees: "stripe_money(sum(steps.lines.map(line, line.fee - (stripe_line_kind(line) == 'fee' ? line.amount : 0))), input.currency)"
       other: "stripe_money(sum(steps.lines.map(line, stripe_line_kind(line) == 'other', line.amount)), input.currency)"
       provider: "'stripe'"
+      converted?: "size(steps.converted) == 0 ? null : stripe_money(sum(steps.converted.map(line, line.amount)), input.currency)"
       next?: "steps.page.more ? last(steps.page.items).id : null"
+
+  # Stripe lists the events of the last 30 days, the newest first (docs.stripe.com/api/events/list).
+  list_money_events:
+    steps:
+      page: {call: list_objects, with: {kind: "'events'", created_from: int(timestamp(input.cursor.since)), "after?": input.cursor.after}}
+    result:
+      events: "steps.page.items.filter(event, event.type in stripe_needed_events() + ['charge.failed']).reverse()"
+      next?: "steps.page.more ? last(steps.page.items).id : null"
+      more: steps.page.more

@@ -1,4 +1,4 @@
-# Stripe Billing. Each product needs `metadata[sku]`, the code of a service in the ERP. For entitlements, a subscription or its customer
+# Stripe Billing. `metadata[sku]` of a product is the code of a service in the ERP. For entitlements, a subscription or its customer
 # needs `metadata[account_id]`. A restricted key must read events, invoices, credit notes, customers, products and tax rates, and write
 # subscriptions to amend them. An invoice may have 100 lines, payments and credit notes.
 #
@@ -78,8 +78,7 @@ operations:
         call: read_billing
         cache: 10m
         with: {kind: "'products'", id: item}
-        expect: [{that: "default(result.metadata.sku, '') != ''", else: "'the product ' + result.name + ' has no `sku` among its metadata in Stripe'"}]
-    result: {skus: "index_by(steps.products, 'id').transformMap(id, same, same[0].metadata.sku)"}
+    result: {skus: "index_by(steps.products, 'id').transformMap(id, same, stripe_sku(same[0]))"}
 
   read_billed_invoice:
     steps:
@@ -146,7 +145,7 @@ operations:
         each: steps.one.items.data
         result:
           id: item.id
-          sku: "steps.products.skus[item.price.product]"
+          sku: "default(steps.products.skus[item.price.product], item.price.product)"
           quantity: "default(item.quantity, 1)"
           price: >-
             item.price.recurring.usage_type != 'licensed' || default(item.price.unit_amount, null) == null || default(item.price.transform_quantity, null) != null ? null

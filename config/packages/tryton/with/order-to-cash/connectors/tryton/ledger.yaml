@@ -143,6 +143,7 @@ operations:
   save_credit:
     steps:
       invoice: {result: input.context.invoice}
+      sign: {result: "input.kind == 'invoice' ? 1 : -1"}
       groups: {result: tryton_groups(steps.invoice)}
       parts: {result: "input.parts.map(part, merge(part, {'groups': tryton_groups_for(part, steps.groups)}))"}
       taxed: {expect: [{that: "steps.parts.all(part, size(part.groups) > 0)", else: "'a part has a tax rate that the invoice does not have'"}]}
@@ -171,16 +172,21 @@ operations:
             lines: >-
               [['create', flatten(steps.parts.map(part,
               tryton_credit_part(part, part.groups[0], steps.invoice, input.reason, default(input.goods, []))))
-              .map(line, merge(line, default(steps.account, {})))]]
+              .map(line, merge(merge(line, default(steps.account, {})), steps.sign < 0 ? {} : {'quantity': -line.quantity, 'origin': null}))]]
       draft:
         call: complete_draft
         with:
           id: "coalesce(steps.created, input.booking).id"
           date: input.date
-          net: "input.tax - input.total"
-          values: {description: "'Credit for ' + steps.invoice.number"}
-          expected: "steps.parts.map(part, {'key': part.groups[0].key, 'tax': -part.tax.amount})"
+          net: "(input.total - input.tax) * steps.sign"
+          values: {description: "(steps.sign < 0 ? 'Credit for ' : 'Debit for ') + steps.invoice.number"}
+          expected: "steps.parts.map(part, {'key': part.groups[0].key, 'tax': part.tax.amount * steps.sign})"
     result: "tryton_invoice_booking(steps.draft, input, null)"
+
+  save_debit:
+    steps:
+      saved: {call: save_credit, with: input}
+    result: steps.saved
 
   save_money:
     steps:

@@ -20,7 +20,7 @@ operations:
       offset: input.offset
       per_page: "'100'"
       dp: "'6'"
-      include_meta: "'_stripe_intent_id,_stripe_refund_id,_wcpay_mode'"
+      include_meta: "'_stripe_intent_id,_stripe_refund_id,_wcpay_mode,_anonymized'"
       _fields: >-
         'id,number,status,currency,total,total_tax,billing,shipping,payment_method,transaction_id,meta_data,date_created_gmt,'
         + 'date_modified_gmt,date_paid_gmt,date_completed_gmt,line_items,shipping_lines,fee_lines,tax_lines,refunds'

@@ -154,9 +154,15 @@ operations:
         expect:
           - that: "has(item.booking) || find_tax_row(table('xero_taxes'), {'country': ''}, default(item.tax_rate, 0)) != null"
             else: "'tables/xero_taxes.csv has no row for ' + string(default(item.tax_rate, 0)) + ' % at home'"
-      record: {result: "xero_draft(input, input.parts.map(part, xero_credit_line(part, coalesce(or_null(input.reason), 'Credit'))))"}
-      saved: {call: save, with: {kind: "'CreditNotes'", record: steps.record}}
-    result: "merge(xero_booking(steps.saved.row, input), {'hint': steps.record})"
+      lines: {result: "input.parts.map(part, xero_credit_line(part, coalesce(or_null(input.reason), 'Credit')))"}
+      record: {result: "merge(xero_draft(input, steps.lines), input.kind == 'invoice' ? {'DueDate': input.date} : {})"}
+      saved: {call: save, with: {kind: xero_collection(input.kind), record: steps.record}}
+    result: "merge(xero_booking(steps.saved.row, input), {'hint': input.kind == 'invoice' ? null : steps.record})"
+
+  save_debit:
+    steps:
+      saved: {call: save_credit, with: input}
+    result: steps.saved
 
   save_money:
     steps:
@@ -176,6 +182,8 @@ operations:
       reference: {result: "xero_reference(input.reference, 255)"}
       clearing: {call: find_bank_account, with: {use: "'clearing'", booking: input}}
       bank: {call: find_bank_account, with: {use: "'bank'", booking: input}}
+      cost: {result: "xero_account(default(input.purpose, 'fees'), input)"}
+      named: {expect: [{that: "input.fees == 0 || steps.cost.value != ''", else: "'tables/xero.csv has no ' + steps.cost.name"}]}
       found: {result: "default(input.booking.hint, {})"}
       transfer:
         when: "input.total != 0"
@@ -203,7 +211,7 @@ operations:
             Reference: steps.reference
             CurrencyCode: input.fees.currency
             LineAmountTypes: "'NoTax'"
-            LineItems: [{Description: "'Fees'", Quantity: 1, UnitAmount: abs(input.fees.amount), AccountCode: "xero_setting('fees')"}]
+            LineItems: [{Description: name_payout_cost(input), Quantity: 1, UnitAmount: abs(input.fees.amount), AccountCode: steps.cost.value}]
     result: "xero_payout(coalesce(steps.transfer.row, steps.found.transfer, null), coalesce(steps.fees.row, steps.found.charge, null), input)"
 
   # A credit note is sent whole once more, and its `hint` is that record.

@@ -1,0 +1,2 @@
+tables:
+  stripe_products: {product: text, sku: code}
