@@ -12,7 +12,8 @@ pub(crate) use self::letters::{
     PaymentOffer, ReleaseRequest, ReleasedPayment, StandingChange, TakenDebit, TakenPayment,
 };
 pub(crate) use self::payment_letters::{
-    ClaimedInvoices, OrderClaim, PaymentShare, ReceivedPayment, StatedPayout, UNKNOWN_PAYER,
+    ClaimedInvoices, OrderClaim, PaymentShare, ReceivedPayment, SettledPayout, StatedPayout, UNKNOWN_PAYER,
+    name_meeting,
 };
 use crate::rules::{Data, Funds, Kept, Text};
 

@@ -4,6 +4,7 @@
 //! ```text
 //! new ─► finding ─► checking ─► offering ─► applied ─► closed
 //!  │        └► claiming, expecting, recalling, suggesting ─► unapplied     it looks further
+//!  ├► meeting ─► telling_payout ─► paid_out                                a settlement file has it
 //!  ├► finding_payout ─► telling_payout ─► paid_out                         it is a provider's payout
 //!  └► settling ─► withdrawn                                                it is a refund, or takes a payment back
 //!
@@ -30,8 +31,9 @@ use syncline_model::value::Value;
 
 use self::PaymentStatus::{
     Applied, AwaitingCredit, AwaitingRefund, BookingOnAccount, Checking, Claiming, Closed, Contested,
-    Expecting, Finding, FindingPayout, Moving, New, NotPaidBack, NotReleased, Offering, PaidOut, Recalling,
-    Releasing, ReportedTwice, Settling, Suggesting, TellingPayout, Unapplied, Uncovered, Withdrawn,
+    Expecting, Finding, FindingPayout, Meeting, Moving, New, NotPaidBack, NotReleased, Offering, PaidOut,
+    Recalling, Releasing, ReportedTwice, Settling, Suggesting, TellingPayout, Unapplied, Uncovered,
+    Withdrawn,
 };
 use self::calls::{PaymentCall, PaymentOutcome};
 use self::given::PaymentTrouble;
@@ -75,6 +77,7 @@ pub(crate) enum PaymentStatus {
     Settling,
     Withdrawn,
     ReportedTwice,
+    Meeting,
     FindingPayout,
     TellingPayout,
     PaidOut,
@@ -88,8 +91,8 @@ impl PaymentStatus {
             Expecting | Unapplied | Applied | Contested | AwaitingCredit | Uncovered | AwaitingRefund
             | NotPaidBack | PaidOut => true,
             New | Finding | Checking | Offering | Claiming | Recalling | Suggesting | BookingOnAccount
-            | Releasing | NotReleased | Withdrawn | ReportedTwice | FindingPayout | TellingPayout
-            | Moving | Settling | Closed => false,
+            | Releasing | NotReleased | Withdrawn | ReportedTwice | Meeting | FindingPayout
+            | TellingPayout | Moving | Settling | Closed => false,
         }
     }
 }
@@ -205,6 +208,7 @@ impl Rules for Payment {
             Message::BookPayout { provider, fees } if status == Unapplied => {
                 self.declare_payout(provider.as_deref(), fees, turn)
             }
+            Message::PayoutsMet { payouts } => self.take_met_payouts(status, payouts, turn),
             Message::Unapply { invoice } if matches!(status, Applied | Unapplied) => {
                 self.unapply(&invoice, turn)
             }
@@ -375,6 +379,7 @@ impl Rules for Payment {
             Releasing => self.build_release()?,
             Moving => self.build_move(turn)?,
             Settling => self.build_debit(turn)?,
+            Meeting => self.build_meeting()?,
             FindingPayout => PaymentCall::FindPayouts { amount: self.amount.clone(), date: self.date },
             TellingPayout => self.build_payout_letter()?,
             New | Expecting | Unapplied | Applied | NotReleased | Contested | AwaitingCredit | Uncovered

@@ -10,7 +10,9 @@
 use jiff::civil::Date;
 use rust_decimal::Decimal;
 
-use crate::commerce::{ClearingAdjustment, DecidedBooking, DecidedKind, EXCHANGE, StatedPayout};
+use crate::commerce::{
+    ClearingAdjustment, DecidedBooking, DecidedKind, EXCHANGE, SettledPayout, StatedPayout, name_meeting,
+};
 use crate::rules::{
     CallEnd, Data, Funds, GivenSignature, Incoming, Next, Outgoing, RuleResult, Ruled, Rules, Text, Turn,
     require,
@@ -36,6 +38,7 @@ pub(crate) struct Payout {
     /// True if a shop or a person has said what its fees are.
     #[data(sparse)]
     is_stated: bool,
+    settled: Option<SettledPayout>,
     /// The beginning of the next page of its lines.
     next: Option<Text>,
     /// The reason why it is not booked, or has failed.
@@ -77,9 +80,26 @@ pub(crate) enum PayoutMessage {
 
 #[derive(Debug, Outgoing)]
 pub(crate) enum PayoutCall {
-    SumLines { id: Text, currency: Text, after: Option<Text> },
-    BookPayout { reference: Text, date: Date, amount: Funds, fees: Funds, provider: Option<Text> },
+    SumLines {
+        id: Text,
+        currency: Text,
+        after: Option<Text>,
+    },
+    BookPayout {
+        reference: Text,
+        date: Date,
+        amount: Funds,
+        fees: Funds,
+        provider: Option<Text>,
+    },
     BookDifference(ClearingAdjustment),
+    /// Lets the bank's line find it, whichever of them arrives first.
+    Announce {
+        #[data(receiver)]
+        meeting: Text,
+        date: Date,
+        until: Date,
+    },
 }
 
 #[derive(Debug, Incoming)]
@@ -155,7 +175,9 @@ impl Rules for Payout {
     ) -> Ruled<Self> {
         let is_expected = matches!(status, Expected | Missing);
         match message {
-            PayoutMessage::Paid(stated) if status == New => {
+            PayoutMessage::Paid(stated)
+                if status == New || (is_expected && self.is_completed_by(&stated)) =>
+            {
                 self.take(stated);
                 Ok(Next::Enter(Expected))
             }
@@ -266,6 +288,14 @@ impl Rules for Payout {
                 provider: self.provider.clone(),
             },
             Adjusting => PayoutCall::BookDifference(self.build_difference(turn)?),
+            Expected if let Some(settled) = &self.settled => PayoutCall::Announce {
+                meeting: name_meeting(
+                    require(self.provider.as_ref(), "provider")?,
+                    require(self.amount.as_ref(), "amount")?,
+                ),
+                date: require(self.date, "date")?,
+                until: settled.until,
+            },
             New | Expected | Missing | Unbooked | Converted | Failed | Matched | BookedByHand | GivenUp => {
                 return Ok(());
             }
@@ -282,6 +312,15 @@ impl Payout {
         self.provider = stated.provider.or_else(|| self.provider.take());
         self.fees = stated.fees.or_else(|| self.fees.take());
         self.other = stated.other.or_else(|| self.other.take());
+        if let Some(settled) = stated.settled {
+            self.converted.clone_from(&settled.converted);
+            self.settled = Some(settled);
+        }
+    }
+
+    /// Returns true if a settlement file has more of its lines than an earlier one had.
+    fn is_completed_by(&self, stated: &StatedPayout) -> bool {
+        self.settled.as_ref().zip(stated.settled.as_ref()).is_some_and(|(known, new)| new.lines > known.lines)
     }
 
     /// Finds out what the payout is made of, now that the bank has it.

@@ -132,6 +132,10 @@ pub(crate) struct StatedPayment {
     pub(crate) is_assumed: bool,
     pub(crate) via: Tender,
     pub(crate) provider: SmolStr,
+    /// The provider's id, if that is another.
+    pub(crate) reference: SmolStr,
+    /// The names of its payment method and of the provider behind that; empty if they are not known.
+    pub(crate) known_as: Box<[SmolStr]>,
 }
 
 #[derive(Debug)]
@@ -164,6 +168,8 @@ pub(crate) struct ProviderLine {
     pub(crate) chargeback: SmolStr,
     /// True if that is lost.
     pub(crate) is_lost: bool,
+    /// The provider whose settlement file has it; empty if a connector has read it. Such a line has no system of the plan.
+    pub(crate) filed_by: SmolStr,
 }
 
 /// A receipt on a bank statement, or the return of one.
@@ -207,6 +213,8 @@ pub(crate) struct BookedEntry {
     pub(crate) is_void: bool,
     pub(crate) labels: EntryLabels,
     pub(crate) corrects: SmolStr,
+    /// The providers and payment methods whose clearing account it is on; empty if that is shared, or not known.
+    pub(crate) kept_for: Box<[SmolStr]>,
     pub(crate) lines: Vec<BookedLine>,
 }
 
@@ -287,7 +295,7 @@ impl TieOutFacts {
         );
         why.truncate(why.trim_end_matches([' ', ':']).len());
         self.sales.retain(|sale| sale.origin.system != system);
-        self.provider_lines.retain(|line| line.origin.system != system);
+        self.provider_lines.retain(|line| line.origin.system != system || !line.filed_by.is_empty());
         self.unread.insert(system, why);
     }
 

@@ -158,6 +158,44 @@ impl TieOutFacts {
         Ok(())
     }
 
+    /// Adds a line of a provider's settlement file, with the fields of its record. One without a `kind` is a payout, of a positive amount.
+    ///
+    /// # Errors
+    /// The member that cannot be read.
+    #[doc(hidden)]
+    pub fn add_settled_line(&mut self, plan: &TieOutPlan, id: &str, line: &Value) -> Result<(), String> {
+        let line = PageRecord { value: line, system: 0, zone: &plan.zone };
+        let (amount, fee) = (line.read_money("amount")?, line.read_optional("fee", PageRecord::read_money)?);
+        let kind = match &*line.read_text("kind") {
+            "reserve" => return Ok(()),
+            "" => ProviderLineKind::Payout,
+            "charge" => ProviderLineKind::Charge,
+            "refund" | "chargeback" => ProviderLineKind::Refund,
+            "fee" => ProviderLineKind::Fee,
+            _ => ProviderLineKind::Other,
+        };
+        let number =
+            Some(line.read_text("number")).filter(|number| !number.is_empty()).unwrap_or_else(|| id.into());
+        self.provider_lines.push(ProviderLine {
+            origin: RecordOrigin { system: 0, id: id.into(), number, link: DocumentLink::default() },
+            kind,
+            time: line.read_time("date")?,
+            is_converted: fee.as_ref().is_some_and(|fee| fee.currency() != amount.currency()),
+            amount: if kind == ProviderLineKind::Payout {
+                amount.with_amount(-amount.amount)
+            } else {
+                amount
+            },
+            fee,
+            labels: line.to_labels(),
+            payout: line.read_text("payout"),
+            chargeback: SmolStr::default(),
+            is_lost: false,
+            filed_by: line.read_text("provider"),
+        });
+        Ok(())
+    }
+
     /// Notes that the statements are known up to this day, such as `2026-11-30`. Returns false if the text is no day.
     pub fn extend_statements(&mut self, until: &str) -> bool {
         let day = until.parse().ok();
@@ -260,6 +298,8 @@ impl PageRecord<'_> {
             is_assumed: self.is_set("assumed"),
             via: self.read_word("via", &TENDERS)?,
             provider: self.read_text("provider"),
+            reference: self.read_text("reference"),
+            known_as: self.read_texts("known_as").into(),
         })
     }
 
@@ -275,6 +315,7 @@ impl PageRecord<'_> {
             payout: self.read_text("payout"),
             chargeback: self.read_text("chargeback"),
             is_lost: self.is_set("lost"),
+            filed_by: SmolStr::default(),
         })
     }
 
@@ -292,6 +333,7 @@ impl PageRecord<'_> {
             is_void,
             labels: self.to_labels(),
             corrects: self.read_text("corrects"),
+            kept_for: self.read_texts("kept_for").into(),
             lines,
         })
     }

@@ -39,6 +39,8 @@ pub(crate) struct ReceivedPayment {
     /// True for a debit that may be a refund which an invoice waits for.
     #[data(sparse)]
     pub(crate) may_be_refund: bool,
+    /// The provider whose settlement files may have it as a payout.
+    pub(crate) settled_by: Option<Text>,
 }
 
 impl ReceivedPayment {
@@ -61,6 +63,7 @@ impl ReceivedPayment {
             doubt: None,
             returns: None,
             may_be_refund: false,
+            settled_by: None,
         }
     }
 }
@@ -97,4 +100,21 @@ pub(crate) struct StatedPayout {
     pub(crate) provider: Option<Text>,
     pub(crate) fees: Option<Funds>,
     pub(crate) other: Option<Funds>,
+    /// Only if a settlement file states it.
+    pub(crate) settled: Option<SettledPayout>,
+}
+
+/// The further facts that a settlement file has of a payout.
+#[derive(Debug, Clone, Data)]
+pub(crate) struct SettledPayout {
+    /// The number of its lines.
+    pub(crate) lines: i64,
+    /// The last day on which the bank may get it.
+    pub(crate) until: Date,
+    pub(crate) converted: Option<Funds>,
+}
+
+/// Returns the key of the record at which a provider's payouts of one amount meet the bank's lines.
+pub(crate) fn name_meeting(provider: &str, amount: &Funds) -> Text {
+    super::to_key(&format!("{provider}-{}-{}", amount.currency(), amount.amount.normalize()))
 }

@@ -65,3 +65,37 @@ pub static BANK: KeyTable = KeyTable {
         Key::optional("types", "the words of the column `type`, under `transfer`, `return` and `other`; only a transfer pays by itself"),
     ],
 };
+
+/// The keys of the layout of a provider's settlement file.
+#[doc(hidden)]
+#[rustfmt::skip]
+pub static SETTLEMENT: KeyTable = KeyTable {
+    title: "Settlement layouts",
+    intro: "`banks/<name>.yaml`: how to read the CSV or workbook of a payment provider. See [settlement files](../guides/settlements.md).",
+    keys: &[
+        Key::mandatory("settlement", "the provider, as in the ERP's table"),
+        Key::optional("like", "`adyen`, `mollie` or `paypal`, to which the other keys add"),
+        Key::optional("columns", "by role: the name of its column, or several").members(&[
+            Key::optional("date", "the day; needed"),
+            Key::optional("id", "the provider's ids of the row"),
+            Key::optional("account", "your account at the provider"),
+            Key::optional("payout", "the payout that the row is part of"),
+            Key::optional("amount", "the amount before fees, negative if it leaves"),
+            Key::optional("credit", "instead of `amount`: money that comes in"),
+            Key::optional("debit", "with `credit`: money that leaves"),
+            Key::optional("currency", "the currency of that amount"),
+            Key::optional("net", "the change of your balance; needed, unless there are the next two"),
+            Key::optional("net_credit", "instead of `net`: an increase"),
+            Key::optional("net_debit", "with `net_credit`: a decrease"),
+            Key::optional("net_currency", "the currency of your balance; needed"),
+            Key::optional("fee", "the fees of a row whose two currencies differ"),
+            Key::optional("text", "a text with the order's number"),
+            Key::optional("type", "the kind of row; needed. The first cell with a known word counts"),
+            Key::optional("status", "whether the row is booked"),
+        ]),
+        Key::optional("dates", "`day first`, `month first` or `year first`, for dates such as 01/02/2027"),
+        Key::optional("decimals", "`point` or `comma`, for amounts such as 1.250"),
+        Key::optional("statuses", "the words of the column `status`, under `booked`, `pending` and `failed`; a row with another waits"),
+        Key::optional("types", "the words for `charge`, `refund`, `chargeback`, `fee`, `payout`, `reserve` and `none`; `tr_*` is any cell that begins so"),
+    ],
+};

@@ -11,7 +11,7 @@ use serde::de::{Deserializer, Error as _, IntoDeserializer as _, MapAccess, Visi
 use syncline_model::document::{Item, suggest};
 
 use super::edi::{EdiStandard, Guide, GuideChoice, Guides, RECEIPT};
-use super::statement::BankLayout;
+use super::statement::{BankLayout, SettlementLayout};
 
 /// The format of a body, with all that is needed to read and write it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -38,6 +38,8 @@ pub struct BodyFormat {
     pub(super) guides: GuideChoice,
     /// The layouts that the integration declares for its banks' tables.
     pub(super) banks: Option<Arc<[BankLayout]>>,
+    /// Those for providers' settlement files; `None` if the source does not take them.
+    pub(super) settlements: Option<Arc<[SettlementLayout]>>,
 }
 
 /// The kinds of format.
@@ -198,6 +200,7 @@ impl BodyFormat {
         guide_names: Vec::new(),
         guides: GuideChoice::NONE,
         banks: None,
+        settlements: None,
     };
 
     /// Returns the format for JSON.
@@ -347,6 +350,7 @@ impl FormatSettings {
             guide_names: self.guides,
             guides: choose_builtin(self.kind),
             banks: None,
+            settlements: None,
         })
     }
 }

@@ -12,9 +12,10 @@ mod matching;
 mod ofx;
 mod proposal;
 mod report;
+mod settlement;
 mod table;
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use jiff::civil::Date;
@@ -27,6 +28,8 @@ pub use day::{BookingDay, DayOutcome, DayPart, DayRecord, ReturnFinder};
 pub use layout::BankLayout;
 pub use proposal::LayoutProposal;
 pub use report::{LineFate, ReportedLine, StatementReport};
+pub use settlement::SettledLine;
+pub use settlement::layout::SettlementLayout;
 
 use super::{BodyFormat, FormatError, FormatKind, charset, mt940};
 
@@ -60,6 +63,9 @@ pub struct StatementFile {
     pub statements: Vec<BankStatement>,
     /// The entries that have failed, which an earlier file may have had as booked.
     pub failed: Vec<BankStatement>,
+    /// The lines of a payment provider's settlement file.
+    #[doc(hidden)]
+    pub settled: Vec<SettledLine>,
     /// The number of rows that are pending or have failed.
     pub not_booked: u64,
     /// The rows that cannot be read: the line, and the reason.
@@ -225,6 +231,25 @@ impl BodyFormat {
         self.banks = Some(banks);
     }
 
+    /// Lets the format read providers' settlement files, by these layouts and the shipped ones.
+    #[doc(hidden)]
+    pub fn set_settlements(&mut self, layouts: Arc<[SettlementLayout]>) {
+        self.settlements = Some(layouts);
+    }
+
+    /// Returns the keys under which other layouts may have read the account of `statement`. That can be if one of the two has no number.
+    #[doc(hidden)]
+    pub fn list_alias_keys(&self, statement: &BankStatement) -> BTreeSet<String> {
+        let has_number = |account: &str| account.bytes().filter(u8::is_ascii_digit).count() > 4;
+        let layouts = self.banks.iter().flat_map(|banks| banks.iter()).chain(layout::list_shipped());
+        let possible =
+            layouts.filter(|layout| !has_number(&layout.account) || !has_number(&statement.account));
+        possible
+            .map(|layout| statement.to_key(&layout.account))
+            .filter(|key| *key != statement.account_key())
+            .collect()
+    }
+
     /// Reads the booked entries of a file, see [`BodyFormat::read_statement_file`].
     ///
     /// # Errors
@@ -278,7 +303,8 @@ impl BodyFormat {
         } else if is_mt940 || start.starts_with("{1:") {
             mt940::read_statements(&self.decode_interchanges(bytes))?
         } else {
-            let file = table::read(&decode(), self.banks.as_deref().unwrap_or_default(), account)?;
+            let banks = self.banks.as_deref().unwrap_or_default();
+            let file = table::read(&decode(), banks, self.settlements.as_deref(), account)?;
             file.statements.iter().chain(&file.failed).try_for_each(BankStatement::check_size)?;
             return Ok(file);
         };

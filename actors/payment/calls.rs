@@ -11,7 +11,7 @@ use super::PaymentStatus::{
 use super::names::hash_customer;
 use crate::commerce::{
     BankDebit, ClearingAdjustment, CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, PaymentToBook,
-    ReleaseRequest, StatedPayout, TakenDebit, UNKNOWN_PAYER, to_key,
+    ReleaseRequest, StatedPayout, TakenDebit, UNKNOWN_PAYER, name_meeting, to_key,
 };
 use crate::rules::{
     CallEnd, Data, Funds, Incoming, LetterReceipt, Outgoing, RuleResult, Text, Turn, require,
@@ -65,6 +65,11 @@ pub(crate) enum PaymentCall {
     DeclineDebit(Text, TakenDebit),
     FindPayouts {
         amount: Funds,
+        date: Date,
+    },
+    Meet {
+        #[data(receiver)]
+        meeting: Text,
         date: Date,
     },
     /// Begins the payout's record if there is none.
@@ -220,6 +225,11 @@ impl Payment {
         Ok(PaymentCall::Release(invoice.clone(), ReleaseRequest { amount }))
     }
 
+    pub(super) fn build_meeting(&self) -> RuleResult<PaymentCall> {
+        let meeting = name_meeting(require(self.settled_by.as_ref(), "settled_by")?, &self.amount);
+        Ok(PaymentCall::Meet { meeting, date: self.date })
+    }
+
     pub(super) fn build_payout_letter(&self) -> RuleResult<PaymentCall> {
         let Some(payout) = self.find_next_payout() else {
             let payout = require(self.shop_payouts.first(), "shop_payouts")?.clone();
@@ -231,6 +241,7 @@ impl Payment {
             provider: self.provider.clone(),
             fees: self.fees.clone(),
             other: None,
+            settled: None,
         };
         Ok(PaymentCall::TellPayout(payout.clone(), stated))
     }

@@ -1,30 +1,14 @@
 //! Chargebacks. The provider takes the money when one is opened, so it leaves the clearing account for that of disputes. It returns when
 //! the chargeback is won. A lost one is a refund, and returns once that is booked.
 
-use jiff::civil::Date;
-
 use super::Payment;
 use super::calls::PaymentCall;
 use super::given;
 use super::inputs::{Chargeback, ChargebackStatus, ReturnedMoney};
+use super::record::DisputedMoney;
 use crate::commerce::{ClearingAdjustment, DISPUTES};
 use crate::rules::data::Word as _;
-use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
-
-/// The money of a chargeback, until it is back on the clearing account.
-#[derive(Debug, PartialEq, Data)]
-pub(crate) struct DisputedMoney {
-    /// The chargeback's.
-    id: Text,
-    amount: Funds,
-    /// The day of its last news.
-    date: Date,
-    /// True if the ERP has it on the account for disputes.
-    #[data(sparse)]
-    is_booked: bool,
-    /// The ERP's reason for leaving it on the clearing account.
-    refusal: Option<Text>,
-}
+use crate::rules::{Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 impl Payment {
     /// Returns true if a report of a chargeback is no news. One that is won stays so, while a lost one can still be won.

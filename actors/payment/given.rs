@@ -13,6 +13,8 @@ use crate::rules::{Funds, Text, given};
 pub(super) enum PaymentTrouble {
     NoReference,
     NoPayout,
+    /// No settlement file of this provider has it.
+    NotSettled,
     /// The ERP lacks the invoices with these numbers.
     UnknownInvoices,
     /// The payer's own shares add up to less.

@@ -27,6 +27,9 @@ pub(crate) enum PaymentMessage {
     /// A person divides it among invoices.
     #[data(name = "payment.apply")]
     Apply { shares: Vec<PaymentShare> },
+    /// The payouts of settlement files that it may be, the likeliest first.
+    #[data(name = "payment.payouts_met")]
+    PayoutsMet { payouts: Vec<Text> },
     /// A person says that it is a payout.
     #[data(name = "payment.book_payout")]
     BookPayout { provider: Option<Text>, fees: Decimal },

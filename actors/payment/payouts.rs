@@ -4,7 +4,7 @@
 use jiff::ToSpan as _;
 use rust_decimal::Decimal;
 
-use super::PaymentStatus::{self, Finding, FindingPayout, PaidOut, TellingPayout, Unapplied};
+use super::PaymentStatus::{self, Finding, FindingPayout, Meeting, PaidOut, TellingPayout, Unapplied};
 use super::calls::FoundPayouts;
 use super::{Payment, drop_first, given};
 use crate::rules::{Funds, Next, Ruled, Text, Turn};
@@ -26,6 +26,24 @@ impl Payment {
     pub(super) fn take_payouts(&mut self, found: FoundPayouts, turn: &Turn<'_>) -> Ruled<Self> {
         self.payouts = Some(found.payouts.into_iter().map(|payout| payout.id).collect());
         self.try_next_payout(turn)
+    }
+
+    /// Takes the payouts that settlement files have for it: at first, and again whenever a file brings another. Until one has it, it is a
+    /// transfer like any other, since a customer may have a provider's name.
+    pub(super) fn take_met_payouts(
+        &mut self,
+        status: PaymentStatus,
+        payouts: Vec<Text>,
+        turn: &mut Turn<'_>,
+    ) -> Ruled<Self> {
+        if status == Meeting && payouts.is_empty() {
+            return self.begin_search(turn);
+        }
+        if status == Meeting || (status == Unapplied && self.loose == self.amount && !payouts.is_empty()) {
+            (self.payouts, self.shop_payouts) = (Some(Vec::new()), payouts);
+            return Ok(Next::Enter(TellingPayout));
+        }
+        Ok(if status.is_at_rest() || status == PaidOut { Next::Stay } else { Next::Guarded })
     }
 
     /// Takes a person's word that the whole transfer is a payout that nobody has reported.

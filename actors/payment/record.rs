@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use jiff::civil::Date;
 
 use super::PaymentStatus::{self, ReportedTwice};
-use super::chargebacks::DisputedMoney;
 use super::given::{self, PaymentTrouble};
 use super::inputs::ReturnedMoney;
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReceivedPayment};
@@ -125,6 +124,8 @@ pub(crate) struct Payment {
     /// The keys under which a shop may have reported it.
     #[data(sparse)]
     pub(super) shop_payouts: Vec<Text>,
+    /// The provider whose settlement files may have it.
+    pub(super) settled_by: Option<Text>,
     /// The fees, if a person has said that it is a payout.
     pub(super) fees: Option<Funds>,
 
@@ -160,6 +161,21 @@ pub(crate) struct LostBooking {
     pub(super) amount: Funds,
     /// The ERP's id of the invoice that it pays, if that is one of the payment's candidates.
     pub(super) invoice_id: Option<Text>,
+}
+
+/// The money of a chargeback, until it is back on the clearing account.
+#[derive(Debug, PartialEq, Data)]
+pub(crate) struct DisputedMoney {
+    /// The chargeback's.
+    pub(super) id: Text,
+    pub(super) amount: Funds,
+    /// The day of its last news.
+    pub(super) date: Date,
+    /// True if the ERP has it on the account for disputes.
+    #[data(sparse)]
+    pub(super) is_booked: bool,
+    /// The ERP's reason for leaving it on the clearing account.
+    pub(super) refusal: Option<Text>,
 }
 
 impl Payment {
@@ -210,6 +226,7 @@ impl Payment {
             lost: Vec::new(),
             payouts: report.payout.then(Vec::new),
             shop_payouts: Vec::new(),
+            settled_by: report.settled_by.clone(),
             fees: None,
             returns: Vec::new(),
             revoked: Vec::new(),
@@ -254,6 +271,9 @@ impl Payment {
         self.stated = report.shares;
         match report.doubt {
             Some(doubt) => self.trouble = Some(doubt),
+            None if let Some(provider) = &report.settled_by => {
+                self.explain(PaymentTrouble::NotSettled, provider, turn)?
+            }
             None if report.payout => self.explain(PaymentTrouble::NoPayout, "", turn)?,
             None if report.booked_in.is_none() => self.explain(PaymentTrouble::NoReference, "", turn)?,
             None => {}
@@ -262,6 +282,9 @@ impl Payment {
             Some(holder) => self.note_booked_in(holder),
             None if self.channel == PaymentChannel::SHOP => self.order = turn.sender(),
             None => {}
+        }
+        if self.settled_by.is_some() {
+            return Ok(Next::Enter(PaymentStatus::Meeting));
         }
         self.begin_search(turn)
     }

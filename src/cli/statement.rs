@@ -38,7 +38,7 @@ pub(super) enum StatementCommand {
     /// Import CSV, xlsx, camt, MT940, OFX or BAI2, also in an archive.
     #[command(after_help = EXAMPLES)]
     Import {
-        /// The file, as the bank gives it.
+        /// The file, as the bank or the payment provider gives it.
         file: PathBuf,
         /// Say what the file has, and store nothing.
         #[arg(long)]

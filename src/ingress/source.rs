@@ -45,6 +45,10 @@ pub use watch::{MailRule, WatchRule};
 /// Variables available in a source's expressions.
 pub const NAMES: [&str; 5] = ["body", "headers", "message", "now", "outer"];
 
+/// The type of the message for a line of a provider's settlement file. A source of statements reads such files if it maps this type.
+#[doc(hidden)]
+pub const SETTLED: &str = "settled";
+
 /// Reserved names: the node uses them for its own messages, and a source with such a name could reuse their ids.
 const RESERVED: [&str; 8] = ["schedule", "timer", "delivery", "operator", "api", "event", "events", "entity"];
 

@@ -101,7 +101,9 @@ pub fn read_files(directory: &Path) -> Result<Files, Error> {
     }
     // An integration from before there were views may keep other files in a folder of that name.
     files.retain(|name, text| !name.starts_with(VIEWS) || has_key(text, "view"));
-    files.retain(|name, text| !name.starts_with(BANKS) || has_key(text, "bank"));
+    files.retain(|name, text| {
+        !name.starts_with(BANKS) || has_key(text, "bank") || has_key(text, "settlement")
+    });
     if directory.join(ENVIRONMENTS).is_dir() {
         collect(&directory.join(ENVIRONMENTS), ENVIRONMENTS, &mut files)?;
         files.retain(|name, text| !name.starts_with(ENVIRONMENTS) || is_overlay(text));

@@ -15,8 +15,8 @@ use super::links::EntryLinks;
 use super::matching::StatedMoney;
 use super::money::{MoneyAccount, list_booked, list_payments};
 use super::sheet::TieOutSheet;
-use crate::facts::{AccountKind, ProviderLine, ProviderLineKind, Tender};
-use crate::month::BookMonth;
+use crate::facts::{AccountKind, BookedEntry, ProviderLine, ProviderLineKind, Tender};
+use crate::month::{BookMonth, count_days};
 use crate::plan::SystemPart;
 use crate::report::{FindingCause, FindingSubject, write_amount};
 
@@ -42,12 +42,12 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         && links.inputs.list_unread(|part| part == SystemPart::Provider).next().is_none();
     let has_balance = is_complete
         && facts.clearing_before.is_some()
-        && !facts.provider_lines.iter().any(|line| line.is_converted);
+        && !facts.provider_lines.iter().any(|line| line.is_converted || !line.filed_by.is_empty());
     match from_shops().filter(|one| month.has(one.time.day)).count() {
         0 if has_balance || stated.is_empty() => {}
-        0 => drop(sheet.limits.insert("The clearing account's balance is not compared: the ERP does not state it, a provider converts currencies, or not all providers are read.".to_owned())),
+        0 => drop(sheet.limits.insert("The clearing account's balance is not compared: the ERP does not state it, a provider converts currencies, or not all providers state their balance.".to_owned())),
         count => drop(sheet.limits.insert(format!(
-            "Only the shop vouches for {count} of the month's charges and refunds, because their provider is not read. Its fees, payouts and balance are not compared."
+            "Only the shop vouches for {count} of the month's charges and refunds, because neither their provider nor a settlement file has them. Their fees, payouts and balance are not compared."
         ))),
     }
     let mut booked = list_booked(links, kind);
@@ -75,6 +75,12 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
                 None => excuse_unknown(&mut group, is_complete),
             }
         }
+        let entries = found.booked.iter().map(|place| &facts.entries[account.booked[*place].entry]);
+        if let [only] = found.stated[..]
+            && entries.into_iter().any(|entry| is_misplaced(links, &account.stated[only], entry))
+        {
+            group.flaw = group.flaw.or(Some(FindingCause::OtherAccount));
+        }
         sheet.add(with_balance(group, has_balance));
     }
     chargebacks.list_groups().for_each(|group| sheet.add(with_balance(group, has_balance)));
@@ -87,6 +93,33 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
     if has_balance {
         compare_openings(links.inputs, sheet);
     }
+}
+
+/// Returns the names under which the ERP's table may have the clearing account for a source's money; none if they are not known.
+fn list_names<'f>(links: &EntryLinks<'f>, record: RecordKey) -> Vec<&'f str> {
+    let MonthInputs { facts, plan, .. } = links.inputs;
+    match record {
+        RecordKey::Payment(sale, place) => {
+            facts.sales[sale].payments[place].known_as.iter().map(|name| &**name).collect()
+        }
+        RecordKey::Provider(place) => match &facts.provider_lines[place] {
+            line if line.filed_by.is_empty() => vec![&plan.systems[line.origin.system].kind],
+            line => vec![&line.filed_by],
+        },
+        _ => Vec::new(),
+    }
+}
+
+/// Returns true if an entry has the money on another provider's clearing account. A payment method may have an account of its own.
+fn is_misplaced(links: &EntryLinks<'_>, stated: &StatedMoney, entry: &BookedEntry) -> bool {
+    if entry.kept_for.is_empty() {
+        return false;
+    }
+    let mut names = list_names(links, stated.record);
+    let payments = stated.sale.iter().flat_map(|sale| &links.inputs.facts.sales[*sale].payments);
+    let own = payments.filter(|one| stated.ids.contains(&one.id));
+    names.extend(own.flat_map(|one| &one.known_as).map(|name| &**name));
+    !names.is_empty() && !entry.kept_for.iter().any(|name| names.contains(&&**name))
 }
 
 fn excuse_unknown(group: &mut RecordGroup, is_complete: bool) {
@@ -115,8 +148,10 @@ fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
     let mut of_shops: Vec<Option<StatedMoney>> =
         list_payments(links, Tender::Provider, &RowKind::Charges).into_iter().map(Some).collect();
     let (mut by_id, mut by_sale) = (HashMap::new(), HashMap::<usize, Vec<usize>>::new());
+    let mut by_amount = HashMap::<Decimal, Vec<usize>>::new();
     for (place, one) in of_shops.iter().flatten().enumerate().filter(|_| !facts.provider_lines.is_empty()) {
-        by_id.insert(one.ids[0].clone(), (place, one.sale));
+        by_id.extend(one.ids.iter().map(|id| (id.clone(), (place, one.sale))));
+        by_amount.entry(one.amount.amount).or_default().push(place);
         one.sale.into_iter().for_each(|sale| by_sale.entry(sale).or_default().push(place));
     }
     let get_provider = |one: &StatedMoney| match one.record {
@@ -137,8 +172,10 @@ fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
         let sale = known.iter().find_map(|(_, sale)| *sale).or_else(|| links.find_paid_sale(line));
         let is_same_way =
             |one: &StatedMoney| one.amount.amount.is_sign_negative() == line.amount.amount.is_sign_negative();
-        let is_own =
-            |one: &StatedMoney| ["", &*plan.systems[line.origin.system].kind].contains(&get_provider(one));
+        let is_own = |one: &StatedMoney| match (&*line.filed_by, list_names(links, one.record)) {
+            ("", _) => ["", &*plan.systems[line.origin.system].kind].contains(&get_provider(one)),
+            (provider, names) => names.is_empty() || names.contains(&provider),
+        };
         let of_sale = || sale.and_then(|sale| by_sale.get(&sale)).into_iter().flatten().copied();
         let fits = |place: &usize, is_wanted: &dyn Fn(&StatedMoney) -> bool| {
             of_shops[*place].as_ref().is_some_and(|one| is_same_way(one) && is_wanted(one))
@@ -147,13 +184,33 @@ fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
         let same = same
             .or_else(|| of_sale().find(|place| fits(place, &|one| is_own(one) && one.amount == line.amount)));
         let same = same.or_else(|| of_sale().find(|place| fits(place, &is_own)));
+        // A file's text may name no order, as that of a refund.
+        let same = same.or_else(|| {
+            let equal =
+                by_amount.get(&line.amount.amount).filter(|_| sale.is_none() && !line.filed_by.is_empty())?;
+            let count_gap =
+                |place: &usize| of_shops[*place].as_ref().map(|one| count_days(one.time.day, line.time.day));
+            let is_near =
+                |place: &usize| count_gap(place).is_some_and(|days| days <= plan.rules.count_transit_days());
+            let is_money = |one: &StatedMoney| {
+                line.kind != ProviderLineKind::Payout && is_own(one) && one.amount == line.amount
+            };
+            equal
+                .iter()
+                .copied()
+                .filter(|place| fits(place, &is_money) && is_near(place))
+                .min_by_key(count_gap)
+        });
         let same = same.and_then(|place| of_shops[place].take());
+        // A file has the day of the settlement, in the time zone of its download.
+        let filed = same.as_ref().filter(|_| !line.filed_by.is_empty());
+        let (time, sale) = filed.map_or((line.time, sale), |one| (one.time, one.sale));
         let summary = same.as_ref().and_then(|one| one.summary);
         ids.extend(same.into_iter().flat_map(|one| one.ids));
         all.push(StatedMoney {
             record: RecordKey::Provider(place),
             row: if line.kind == ProviderLineKind::Payout { RowKind::Payouts } else { RowKind::Charges },
-            time: line.time,
+            time,
             amount: line.amount.clone(),
             sale,
             named: Vec::new(),

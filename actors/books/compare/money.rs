@@ -61,7 +61,11 @@ pub(super) fn list_payments(links: &EntryLinks<'_>, via: Tender, row: &RowKind) 
             amount: one.amount.clone(),
             sale: Some(sale),
             named: Vec::new(),
-            ids: vec![one.id.clone()],
+            ids: if one.reference.is_empty() {
+                vec![one.id.clone()]
+            } else {
+                vec![one.id.clone(), one.reference.clone()]
+            },
             other_business: None,
             summary: links.summaries.has_sale(sale).then_some(one.time.day).filter(|_| via != Tender::Bank),
         }));

@@ -5,13 +5,17 @@ use std::collections::BTreeMap;
 use super::MonthInputs;
 use super::documents::book_document;
 use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind};
+use super::is_shop;
 use super::links::{DebtOwner, EntryLinks, take_only};
 use super::money::{book_rest, find_money_account, sum_shares};
 use super::sheet::TieOutSheet;
 use crate::facts::{AccountKind, EntryKind};
+use crate::plan::TieOutSystem;
 use crate::report::{FindingCause, FindingSubject};
 
 const HINT: &str = "If it is for an order, say in `order_numbers` where its number stands; otherwise declare it as `other_business`.";
+
+const UNLISTED: &str = "Syncline has booked it for an order that the shop does not list. If that is in the trash or was deleted, restore it, or credit the invoice on its page.";
 
 pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
     let MonthInputs { facts, plan, month, period, .. } = links.inputs;
@@ -73,8 +77,14 @@ fn build_unsourced(links: &EntryLinks<'_>, first: usize) -> RecordGroup {
         (None, None, Some(why)) => GroupExcuse::NotChecked(FindingCause::Unread, why),
         (None, None, None) => GroupExcuse::None,
     };
+    let mut shops = links.inputs.plan.systems.iter().filter(|system| is_shop(system.part));
+    let names_order = |shop: &TieOutSystem| {
+        let start = format!("{}{}-", links.inputs.plan.prefix, shop.name);
+        entry.labels.references.iter().any(|text| text.starts_with(&start))
+    };
+    let hint = if entry.kind == EntryKind::Invoice && shops.any(names_order) { UNLISTED } else { HINT };
     RecordGroup {
-        hint: (excuse == GroupExcuse::None).then_some(HINT),
+        hint: (excuse == GroupExcuse::None).then_some(hint),
         excuse,
         ..RecordGroup::new(subject, RowKind::Orders)
     }

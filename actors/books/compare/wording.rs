@@ -69,7 +69,10 @@ pub(super) fn name_sources(inputs: MonthInputs<'_>, kind: &RowKind) -> String {
             .map(|system| &*system.title)
             .collect()
     };
-    let (shops, providers) = (list(is_shop), list(|part| part == SystemPart::Provider));
+    let (shops, mut providers) = (list(is_shop), list(|part| part == SystemPart::Provider));
+    if inputs.facts.provider_lines.iter().any(|line| !line.filed_by.is_empty()) {
+        providers.push("Settlement files");
+    }
     let titles = match kind {
         RowKind::Bank => vec![STATEMENTS],
         RowKind::Charges if !providers.is_empty() => providers,
@@ -207,7 +210,11 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         }
         RecordKey::Provider(place) => {
             let line = &facts.provider_lines[place];
-            build(&line.origin, name_provider_line(line), line.time.day, Some(&line.amount))
+            let document = build(&line.origin, name_provider_line(line), line.time.day, Some(&line.amount));
+            if line.filed_by.is_empty() {
+                return document;
+            }
+            FindingDocument { is_booked: false, system: capitalize(&line.filed_by), ..document }
         }
         RecordKey::Bank(place) => {
             let line = &facts.bank_lines[place];
@@ -329,6 +336,9 @@ pub(super) fn summarize(
             list_taxes(group, false),
             list_taxes(group, true)
         ),
+        FindingCause::OtherAccount if group.main != RowKind::Orders => {
+            format!("{booked} has {stated} on the clearing account of another provider")
+        }
         FindingCause::OtherAccount => {
             let uneven = group.subtract(|_| true).into_iter().filter(|(_, amount)| !amount.is_zero());
             let rows: Vec<String> = uneven.map(|(row, _)| name_row(&row.1).to_lowercase()).collect();

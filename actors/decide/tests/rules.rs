@@ -18,12 +18,14 @@ owner: {team: treasury}
 initial: new
 usual_path: [new, expected, booking, matched]
 outside_close: it is a test
-fields: {amount: money, date: date, gross: money, fees: money, other: money, provider: text, is_stated: bool, next: text, reason: text}
+fields: {amount: money, date: date, gross: money, fees: money, other: money, provider: text, is_stated: bool, next: text, reason: text,
+         converted: money, difference: money, decided: list, settled: map}
 messages:
   payout.paid: {is: event, starts: true, data: {amount: money, date: date, fees?: money}}
   payout.received: {is: command, starts: true}
   payout.confirm: {is: command, data: {date: date}}
   payout.failed: {is: event, starts: true}
+  payout.adjust: {is: command, data: {booked: number}}
 rules:
   use: payout
   edition: 1
@@ -37,13 +39,17 @@ rules:
 effects:
   sum_lines: {call: provider.sum, failure: exception}
   book_payout: {call: erp.book, failure: exception}
+  book_difference: {call: erp.adjust, failure: exception}
+  announce: {send: {to: {process: meeting, key: item}, event: meeting.paid}, failure: exception}
 states:
   new: {}
-  expected: {after: {7d: {due: arrival}}}
+  expected: {call: [announce], after: {7d: {due: arrival}}}
   missing: {interrupts: expected, hold: {reason: "'it is late'", choices: {Wait: {answer: keep_waiting}, Wrong: {answer: dealt_with}}}}
   summing: {interrupts: booking, call: [sum_lines]}
   unbooked: {interrupts: booking, hold: {reason: payout.reason, choices: {Book: {retry: true}}}}
   booking: {call: [book_payout]}
+  converted: {interrupts: booking, hold: {reason: "'it was converted'", choices: {Done: {answer: booked_by_hand}}}}
+  adjusting: {interrupts: booking, call: [book_difference]}
   failed: {hold: {reason: "'it has failed'", choices: {Done: {answer: dealt_with}}}}
   matched: {end: completed}
   booked_by_hand: {end: completed}

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::Regex;
-use syncline_model::document::{Fields, Item, Reader, suggest};
+use syncline_model::document::{Fields, Item, Reader, Spanned, suggest};
 use syncline_model::money::find_decimals;
 
 use super::codes::TransactionKind;
@@ -83,6 +83,8 @@ pub(super) enum DateOrder {
 
 pub(super) const DATE_ORDERS: [(&str, DateOrder); 3] =
     [("day first", DateOrder::Day), ("month first", DateOrder::Month), ("year first", DateOrder::Year)];
+
+pub(super) const DECIMAL_MARKS: [(&str, char); 2] = [("point", '.'), ("comma", ',')];
 
 /// The bank's handling of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -170,15 +172,37 @@ pub(super) fn list_shipped() -> &'static [BankLayout] {
     &ALL
 }
 
+/// Returns the layout that `like` names, or reports that there is none.
+pub(super) fn find_shipped<'l, T>(
+    like: &Spanned<String>,
+    reader: &Reader,
+    all: &'l [T],
+    name: fn(&T) -> &str,
+) -> Option<&'l T> {
+    let found = all.iter().find(|one| name(one) == like.value);
+    if found.is_none() {
+        let fix = suggest(&like.value, all.iter().map(name)).map_or_else(
+            || format!("use one of: {}", all.iter().map(name).collect::<Vec<_>>().join(", ")),
+            |near| format!("did you mean `{near}`?"),
+        );
+        like.refuse(reader, format!("there is no layout `{}`", like.value), fix);
+    }
+    found
+}
+
 /// Returns one text, or those of a list.
-fn read_texts(item: &Item<'_>) -> Vec<String> {
+pub(super) fn read_texts(item: &Item<'_>) -> Vec<String> {
     let items =
         if item.node().as_list().is_some() { item.list().unwrap_or_default() } else { vec![item.clone()] };
     items.iter().filter_map(|one| one.node().to_plain_text().or_else(|| Some(one.text()?.value))).collect()
 }
 
 /// Adds the words that `fields` lists for each of the `meanings`.
-fn add_words<T: Copy>(fields: Option<Fields<'_>>, meanings: &[(&str, T)], words: &mut BTreeMap<String, T>) {
+pub(super) fn add_words<T: Copy>(
+    fields: Option<Fields<'_>>,
+    meanings: &[(&str, T)],
+    words: &mut BTreeMap<String, T>,
+) {
     let Some(mut fields) = fields else { return };
     for (key, meaning) in meanings {
         let listed = fields.optional(key).map(|item| read_texts(&item)).unwrap_or_default();
@@ -201,15 +225,7 @@ impl BankLayout {
         let mut layout = match top.optional_text("like") {
             None => Self { account: name.clone(), is_plain: name == PLAIN, ..Self::default() },
             Some(like) => {
-                let names = || list_shipped().iter().map(|one| &*one.name);
-                let Some(shipped) = list_shipped().iter().find(|one| one.name == like.value) else {
-                    let fix = suggest(&like.value, names()).map_or_else(
-                        || format!("use one of: {}", names().collect::<Vec<_>>().join(", ")),
-                        |near| format!("did you mean `{near}`?"),
-                    );
-                    like.refuse(item.reader(), format!("there is no layout `{}`", like.value), fix);
-                    return None;
-                };
+                let shipped = find_shipped(&like, item.reader(), list_shipped(), Self::name)?;
                 Self { former_account: Some(shipped.account.clone()), ..shipped.clone() }
             }
         };
@@ -261,7 +277,7 @@ impl BankLayout {
             self.name_in_text = Some(pattern.value);
         }
         self.dates = top.optional_choice("dates", &DATE_ORDERS).map(|order| order.value).or(self.dates);
-        let mark = top.optional_choice("decimals", &[("point", '.'), ("comma", ',')]);
+        let mark = top.optional_choice("decimals", &DECIMAL_MARKS);
         self.decimal_mark = mark.map(|mark| mark.value).or(self.decimal_mark);
         self.unsigned = top.optional_choice("unsigned", &DIRECTIONS[..2]).map(|meaning| meaning.value);
     }

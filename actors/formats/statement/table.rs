@@ -15,8 +15,10 @@ use self::cells::is_day;
 use self::row::{EntryReader, TableEntry, get_cell, is_summary, name_columns};
 use super::layout::{BankLayout, BookingStatus, fold_word, list_shipped};
 use super::proposal::{LayoutDoubt, LayoutProposal, SampledTable, find_doubt, find_unknown_header};
+use super::settlement::layout::{SettlementLayout, list_unmistakable};
 use super::{
     BankBalance, BankStatement, LINES_MAX, StatementError, StatementFile, StatementKind, normalize_account,
+    settlement,
 };
 use crate::FormatError;
 
@@ -29,6 +31,9 @@ const BREAKS_MAX: usize = 20;
 
 /// Maximum number of cells against which a layout is tested.
 const SAMPLED_CELLS_MAX: usize = 2_000_000;
+
+const PAYPAL_AS_BANK: &str = "this reads PayPal as a bank account. If your shop collects through PayPal, declare \
+                              `{settlement: paypal, like: paypal}` in banks/paypal.yaml before you import its files";
 
 const DELIMITERS: [u8; 4] = *b";,\t|";
 
@@ -124,9 +129,11 @@ fn choose_layout<'l>(
 }
 
 /// Reads a table by the `declared` layout that fits it, or else by a shipped one. `chosen` is the name or the account of a declared one.
+/// `providers` are the declared layouts of settlement files, if the source takes those.
 pub(super) fn read(
     text: &str,
     declared: &[BankLayout],
+    providers: Option<&[SettlementLayout]>,
     chosen: Option<&str>,
 ) -> Result<StatementFile, StatementError> {
     let start = &text.as_bytes()[..text.floor_char_boundary(TITLE_BYTES_MAX)];
@@ -134,6 +141,10 @@ pub(super) fn read(
         delimiter,
         rows: split_rows(start, delimiter).map_while(Result::ok).take(TITLE_ROWS_MAX).collect(),
     });
+    let own = providers.into_iter().flatten().filter(|one| chosen.is_none_or(|name| one.name() == name));
+    if let Some(file) = settlement::read(text, &beginnings, own) {
+        return file;
+    }
     let is_same = |one: &str, other: &str| normalize_account(one, "") == normalize_account(other, "");
     let own: Vec<_> = declared
         .iter()
@@ -145,6 +156,10 @@ pub(super) fn read(
         return Err(refuse(format!("{why} the account `{}`", crate::shorten(name))));
     }
     let is_declared = found.is_some();
+    let shipped = list_unmistakable().iter().filter(|_| !is_declared && providers.is_some());
+    if let Some(file) = settlement::read(text, &beginnings, shipped) {
+        return file;
+    }
     found = found.or_else(|| find_header(&beginnings, &list_shipped().iter().collect::<Vec<_>>()));
     let Some((beginning, place, fitting)) = found else { return Err(explain_unknown(text, &beginnings)) };
     let (header, titled) = (&beginning.rows[place], find_title_account(&beginning.rows[..place]));
@@ -168,6 +183,9 @@ pub(super) fn read(
         return Err(StatementError::WhichAccount(fitting.iter().map(|one| one.name.clone()).collect()));
     }
     file.notes.extend(checked?.1);
+    if providers.is_some() && !is_declared && layout.name.starts_with("paypal") {
+        file.notes.push(PAYPAL_AS_BANK.to_owned());
+    }
     file.read_as = format!("the layout `{}`", layout.name);
     let mut accounts: BTreeMap<(String, String), Vec<TableEntry>> = BTreeMap::new();
     for one in entries {

@@ -163,6 +163,8 @@ hooks:
 
 changes:
   - version: 3
+    note: Settlement files of Mollie, Adyen and PayPal give payouts and fees. A provider's payment methods can share its row of the ERP's table.
+  - version: 3
     fixes: money
     note: >-
       A payout with converted payments left their exchange difference on the clearing account, and now asks for it. The money of an open

@@ -103,7 +103,7 @@ static CHAPTERS: &[&[&KeyTable]] = &[
     &[&stream::STREAM, &test::STREAM_TESTS],
     &[&syncline_integration::view_keys::VIEW, &test::VIEW_TESTS],
     &[&guide::GUIDE],
-    &[&syncline_formats::keys::BANK],
+    &[&syncline_formats::keys::BANK, &syncline_formats::keys::SETTLEMENT],
     &[&syncline_integration::environment_keys::ENVIRONMENT],
 ];
 

@@ -43,6 +43,9 @@ pub(super) async fn read_files(
         if let Some(first) = unread.lines.first() {
             return Err(refuse(path, &first.why).fix("`syncline statement import --preview` says more"));
         }
+        for line in files.iter().flat_map(|file| &file.settled) {
+            add_settled(plan, &line.to_value(), facts).map_err(|why| refuse(path, &why))?;
+        }
         statements.extend(files.into_iter().flat_map(|file| file.statements));
     }
     add_statements(plan, &statement::to_value(&statements), facts).map_err(CliError::input)?;
@@ -84,6 +87,25 @@ pub(super) async fn read_files(
 
 fn refuse(path: &Path, why: &str) -> CliError {
     CliError::input(format!("cannot read {}: {why}", path.display()))
+}
+
+/// Adds a line of a provider's settlement file, in the form of the record that a node would make of it.
+fn add_settled(plan: &TieOutPlan, line: &Value, facts: &mut TieOutFacts) -> Result<(), String> {
+    let get = |name| line.get(name).cloned().unwrap_or_default();
+    let read_money = |amount, currency| {
+        MoneyAmount::new(get(amount).as_decimal().unwrap_or_default(), &get(currency).to_plain_text())
+            .map_err(|error| error.to_string())
+    };
+    let mut amount = read_money("amount", "currency")?;
+    let mut fields = vec![("provider", get("name")), ("date", get("date"))];
+    if get("kind") == "payout".into() {
+        amount.amount = -amount.amount;
+    } else {
+        fields.extend(["kind", "number", "references", "payout"].map(|name| (name, get(name))));
+        fields.push(("fee", read_money("fee", "net_currency")?.into()));
+    }
+    fields.push(("amount", amount.into()));
+    facts.add_settled_line(plan, &get("id").to_plain_text(), &Value::map(fields))
 }
 
 fn add_statements(plan: &TieOutPlan, read: &Value, facts: &mut TieOutFacts) -> Result<(), String> {

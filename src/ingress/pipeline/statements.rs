@@ -20,7 +20,7 @@ use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use syncline_base::deliver::{DeliverError, Priority, Reply};
 use syncline_expr::LazyVariable;
-use syncline_formats::statement::{BankStatement, StatementFile};
+use syncline_formats::statement::{BankStatement, SettledLine, StatementFile};
 use syncline_formats::{BodyFormat, CONVERTED, FormatError, shorten};
 use syncline_model::builtin::STATEMENT_CHAIN;
 use syncline_model::envelope::{Body, Envelope, Event};
@@ -33,7 +33,8 @@ use super::receiver::SourceReceiver;
 use super::replay::{ReplayError, ReplayInput};
 use super::{IngressStep, IntakeStage, VerifiedRequest, WebhookContext};
 use crate::Ingress;
-use crate::identify::{IdentifyError, RawMessage};
+use crate::identify::{IdentifyError, MessageIdentity, RawMessage};
+use crate::source::SETTLED;
 use crate::verify::Verification;
 
 /// Lines that are read or stored together.
@@ -51,6 +52,21 @@ enum LineSink<'s> {
     Steps(&'s mut TypedSteps),
     /// They are stored or previewed at once, so that a large file takes little memory.
     Upload(&'s mut UploadedLines),
+}
+
+impl LineSink<'_> {
+    async fn take(
+        &mut self,
+        request: &VerifiedRequest<'_>,
+        planned: Vec<(Value, TypedSteps)>,
+    ) -> Result<(), DeliverError> {
+        match self {
+            Self::Steps(all) => all.extend(planned.into_iter().flat_map(|(_, steps)| steps)),
+            Self::Upload(upload) => upload.store(request, planned).await?,
+        }
+        tokio::task::yield_now().await;
+        Ok(())
+    }
 }
 
 impl VerifiedRequest<'_> {
@@ -80,25 +96,23 @@ impl VerifiedRequest<'_> {
         error: &FormatError,
     ) -> Result<TypedSteps, DeliverError> {
         let reason = format!("the file is not {}: {error}", self.format.kind.name());
-        let mut steps = {
-            let headers = (self.receiver, self.headers);
-            let context = WebhookContext {
-                headers: LazyVariable::new(&headers, |(receiver, headers)| receiver.headers(headers)),
-                traceparent: crate::traceparent(self.headers),
-                content_type: self.content_type(),
-            };
-            self.plan_message(
-                &RawMessage::whole(body, Err(IdentifyError::Unreadable(reason))),
-                None,
-                &context,
-            )
-        };
+        let mut steps = self.plan_whole(&RawMessage::whole(body, Err(IdentifyError::Unreadable(reason))));
         let owners = steps.iter_mut().filter_map(|(_, step)| match step {
             IngressStep::Keep(kept) => Some((kept.region.as_deref(), &mut kept.evidence)),
             _ => None,
         });
         self.ingress.store_blobs(owners.collect(), &[]).await?;
         Ok(steps)
+    }
+
+    fn plan_whole(&self, message: &RawMessage<'_>) -> TypedSteps {
+        let headers = (self.receiver, self.headers);
+        let context = WebhookContext {
+            headers: LazyVariable::new(&headers, |(receiver, headers)| receiver.headers(headers)),
+            traceparent: crate::traceparent(self.headers),
+            content_type: self.content_type(),
+        };
+        self.plan_message(message, None, &context)
     }
 
     async fn plan_file(&self, file: &StatementFile) -> Result<TypedSteps, DeliverError> {
@@ -118,6 +132,9 @@ impl VerifiedRequest<'_> {
             verified: self.verified.clone(),
             ..*self
         };
+        for some in file.settled.chunks(LINES_AT_ONCE) {
+            Box::pin(converted.take_settled(some, sink)).await?;
+        }
         let is_preview = matches!(sink, LineSink::Upload(lines) if lines.is_preview);
         let mut days = FileDays::new(self, is_preview);
         let parts: Vec<_> = file.statements.iter().map(BankStatement::split_days).collect();
@@ -160,6 +177,29 @@ impl VerifiedRequest<'_> {
         Ok(())
     }
 
+    async fn take_settled(&self, lines: &[SettledLine], sink: &mut LineSink<'_>) -> Result<(), DeliverError> {
+        let mut planned = Vec::new();
+        for line in lines {
+            let (id, body) = (line.identify(), line.to_value());
+            let identity =
+                MessageIdentity { id: id.clone(), event_type: Some(SETTLED.to_owned()), dedupe: id };
+            let mut steps = self.plan_whole(&RawMessage::whole(body.to_json().as_bytes(), Ok(identity)));
+            for (_, step) in &mut steps {
+                let IngressStep::Deliver(message) = step else { continue };
+                // A file may come again at any time.
+                message.remember_ms = None;
+                if let LineSink::Upload(upload) = sink
+                    && upload.is_preview
+                    && self.ingress.messages.read(&message.subject, 1).await?.is_none()
+                {
+                    upload.new_ids.extend(body.get("id").map(Value::to_plain_text));
+                }
+            }
+            planned.push((body, steps));
+        }
+        sink.take(self, planned).await
+    }
+
     /// Each line comes with the id of the line that it may repeat.
     async fn take_lines(
         &self,
@@ -174,11 +214,7 @@ impl VerifiedRequest<'_> {
                 let steps = self.plan_line(statement, &line, repeated).await?;
                 planned.push((line, steps));
             }
-            match sink {
-                LineSink::Steps(all) => all.extend(planned.into_iter().flat_map(|(_, steps)| steps)),
-                LineSink::Upload(upload) => upload.store(self, planned).await?,
-            }
-            tokio::task::yield_now().await;
+            sink.take(self, planned).await?;
         }
         Ok(())
     }

@@ -24,6 +24,11 @@ fn split_page(file: &[u8]) -> Option<(&str, &str, &[u8])> {
     Some((before, system, content))
 }
 
+/// Returns the company's name of a process, which ends as that of its payments does.
+fn qualify(plan: &TieOutPlan, process: &str) -> String {
+    format!("{process}{}", plan.payments.strip_prefix("payment").unwrap_or_default())
+}
+
 impl TieOutRunner {
     /// Lists the files of a reading in their order, each with its system's place. Returns `None` if one is no longer stored.
     async fn list_files(
@@ -123,6 +128,7 @@ impl TieOutRunner {
             }
         }
         self.add_statements(plan, period, &mut facts).await?;
+        self.add_settlements(plan, period, &mut facts).await?;
         facts.drop_repeats();
         self.add_consulted(plan, &mut facts).await?;
         Ok(Some((facts, can_build_on)))
@@ -159,11 +165,31 @@ impl TieOutRunner {
         Ok(())
     }
 
-    /// Adds the records that may explain a difference. The company's processes end as that of its payments does.
+    /// Adds the lines and the payouts of providers' settlement files.
+    async fn add_settlements(
+        &self,
+        plan: &TieOutPlan,
+        period: &ReadingPeriod,
+        facts: &mut TieOutFacts,
+    ) -> Result<(), TieOutError> {
+        for (process, mark) in [("settlement_line", "kind"), ("payout", "settled")] {
+            let add = |head: &JournalHead, state: &State| {
+                if state.field(mark).is_some_and(|value| !value.is_null())
+                    && let Err(why) = facts.add_settled_line(plan, head.entity.key(), &state.fields)
+                {
+                    facts.add_limit(&format!("{} could not be read: {why}.", head.entity));
+                }
+            };
+            self.visit_states(&qualify(plan, process), |head| head.updated_at >= period.find_earliest(), add)
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Adds the records that may explain a difference.
     async fn add_consulted(&self, plan: &TieOutPlan, facts: &mut TieOutFacts) -> Result<(), TieOutError> {
-        let ending = plan.payments.strip_prefix("payment").unwrap_or_default();
         let locate = |record: ConsultedRecord| {
-            let id = EntityId::new(&format!("{}{ending}", record.process), &record.key).ok()?;
+            let id = EntityId::new(&qualify(plan, record.process), &record.key).ok()?;
             Some((record, id.within(plan.region.as_deref()).ok()?))
         };
         let wanted: Vec<_> = facts.list_consulted(plan).into_iter().filter_map(locate).collect();

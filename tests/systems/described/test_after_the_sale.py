@@ -137,6 +137,12 @@ def story(tmp_path):
         integration = Integration(tmp_path / "integration", "woocommerce,xero,stripe", urls, fake_stripe.ENV)
         integration.edit("tables/xero.csv", "disputes,,", "disputes,620,")
         integration.edit("tables/xero.csv", "exchange,,", "exchange,497,")
+        (integration.folder / "banks").mkdir()
+        (integration.folder / "banks/paypal.yaml").write_text("{settlement: paypal, like: paypal}")
+        layout = "{bank: my_bank, currency: GBP, columns: {date: Day, amount: Sum, name: Partner, text: Memo}}"
+        (integration.folder / "banks/my_bank.yaml").write_text(layout)
+        with (integration.folder / "tables/woocommerce_methods.csv").open("a") as methods:
+            methods.write("mollie_wc_gateway_ideal,shop,\nmollie_wc_gateway_creditcard,shop,\n")
         daily = {"calls": 5000, "left": "headers['x-daylimit-remaining']"}
         overlay(integration.folder, "connectors", "xero", limits={"rate": None, "burst": None, "daily": daily})
         set_key(integration.folder, "zone", "UTC")
@@ -246,3 +252,62 @@ def test_a_new_app_books_as_many_orders_as_xeros_own_count_allows(story):
     story.poll("woocommerce")
     story.wait_for_books(clearing=480, sales=-400, tax=-80)
     assert 0 < story.xero.calls_left < 500
+
+
+def import_file(story, folder, text):
+    (folder / "export.csv").write_text(text)
+    return parse_json(story.run_program("statement", "import", folder / "export.csv", "--json"))
+
+
+def write_mollie(*rows):
+    head = "Date,Currency,Amount,ID,Description,Settlement currency,Settlement amount,Settlement reference\n"
+    return head + "".join(f"{NOW:%F %T},GBP,{amount},{id_},{text},GBP,{amount},7654321.2701.01\n" for id_, text, amount in rows)
+
+
+@pytest.mark.parametrize("is_bank_first", [True, False])
+def test_a_settlement_file_books_the_payout_whichever_file_comes_first(story, tmp_path, is_bank_first):
+    story.shop.place(1, 100, method="mollie_wc_gateway_ideal")["transaction_id"] = "tr_1"
+    story.shop.place(2, 50, method="mollie_wc_gateway_creditcard")["transaction_id"] = "tr_2"
+    story.shop.refund(2)
+    story.poll("woocommerce")
+    story.wait_for_books(clearing=120, sales=-100, tax=-20)
+    rows = [("tr_1", "Order 1", "120.00"), ("tr_2", "Order 2", "60.00"), ("re_2", "Sorry", "-60.00"), ("", "Withheld fees", "-0.70")]
+    bank = f"id,date,amount,currency,name,text\nL1,{NOW:%F},119.30,GBP,Stichting Mollie Payments,7654321.2701.01\n"
+    if is_bank_first:
+        assert import_file(story, tmp_path, bank)["held"] == 1
+        story.wait_for_question("no settlement file of mollie has it yet")
+    # The first export is cut short.
+    for text in (write_mollie(*rows[:2]), write_mollie(*rows), bank):
+        assert import_file(story, tmp_path, text)["refused"] == 0
+    story.wait_for_books(bank="119.30", fees="0.70", sales=-100, tax=-20)
+    assert import_file(story, tmp_path, write_mollie(*rows))["known"] == 5
+    assert story.list_exceptions() == []
+    assert story.list_findings() == []
+
+
+def test_paypals_fees_are_booked_once_and_its_file_shows_what_was_really_paid(story, tmp_path):
+    story.shop.place(1, 100)["transaction_id"] = "5KJ01"
+    story.shop.place(2, 50)["transaction_id"] = "5KJ02"
+    story.poll("woocommerce")
+    story.wait_for_books(clearing=180, sales=-150, tax=-30)
+    rows = [
+        "Date,Type,Status,Currency,Gross,Fee,Net,Transaction ID",
+        f"{NOW:%F},Express Checkout Payment,Completed,GBP,120.00,-3.00,117.00,5KJ01",
+        f"{NOW:%F},Express Checkout Payment,Completed,GBP,24.00,-1.00,23.00,5KJ02",
+        f"{NOW:%F},General Withdrawal,Completed,GBP,-100.00,0.00,-100.00,5KJ03",
+        f"{NOW:%F},Account Charge,Completed,GBP,-5.00,0.00,-5.00,5KJ04",
+    ]
+    import_file(story, tmp_path, "\n".join(rows[:2]))
+    report = import_file(story, tmp_path, "\n".join(rows))
+    assert (report["known"], report["held"]) == (1, 1)
+    import_file(story, tmp_path, f"id,date,amount,currency,name,text\nL1,{NOW:%F},100.00,GBP,PayPal Europe,\n")
+    story.run_program("exceptions", "decide", story.wait_for_question("Account Charge")["id"], "It is a fee")
+    story.wait_for_books(bank=100, clearing=71, fees=9, sales=-150, tax=-30)
+    [(standing, summary)] = story.list_findings()
+    assert standing == "open" and "has 24.00 GBP, but Xero has 60.00 GBP" in summary
+
+
+def test_a_return_finds_its_receipt_under_another_layout(story, tmp_path):
+    import_file(story, tmp_path, f"id,date,amount,currency,name,text\nL1,{NOW:%F},100.00,GBP,Acme Ltd,INV2\n")
+    import_file(story, tmp_path, f"Day,Sum,Partner,Memo\n{NOW:%F},-100.00,Acme Ltd,Unpaid INV2\n")
+    story.wait_for_question("went back to Acme Ltd, as it seems of payment L1")

@@ -79,3 +79,16 @@ def test_a_debit_settles_the_refund_that_was_asked_for(erp):
         site.wait_for_rest([])
         assert site.list_questions() == []
     assert changes.read_balances() == {}
+
+
+def test_the_fees_of_a_settlement_file_without_payouts_are_one_entry(erp):
+    if "book_adjustment" not in erp.optional:
+        return
+    changes = Changes(erp)
+    with Site(erp, erp.integration) as site:
+        record = f"provider_fees/card{next(NUMBERS)}"
+        for fee in (3, 4):
+            site.send(record, "fees.charged", {"provider": "card", "date": TODAY, "amount": money(fee, erp.currency)})
+        site.wait_for_state(record, "collecting")
+        site.wait_until(lambda: changes.read_balances() == {"clearing": -7, "fees": 7}, "the fees")
+        assert site.list_questions() == []

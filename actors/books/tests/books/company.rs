@@ -101,6 +101,8 @@ pub(crate) struct Company {
     /// Id, day, cents and text of each line.
     pub(crate) statement: Vec<(String, String, i64, String)>,
     pub(crate) statements_until: &'static str,
+    /// The records of settlement files, each with its `id`.
+    pub(crate) settled: Vec<Json>,
     pub(crate) unread: Option<usize>,
     pub(crate) unread_line: Option<&'static str>,
     pub(crate) by_hand: Vec<BookedByHand>,
@@ -119,6 +121,7 @@ impl Company {
             provider: None,
             statement: Vec::new(),
             statements_until: "2026-12-19",
+            settled: Vec::new(),
             unread: None,
             unread_line: None,
             by_hand: Vec::new(),
@@ -183,6 +186,11 @@ impl Company {
                     id,
                     &to_value(&json!({"date": day, "amount": euros(*cents), "text": text})),
                 )
+                .expect("the line is read");
+        }
+        for line in &self.settled {
+            facts
+                .add_settled_line(&plan, line["id"].as_str().expect("an id"), &to_value(line))
                 .expect("the line is read");
         }
         facts.extend_statements(self.statements_until);

@@ -7,5 +7,6 @@ mod company;
 mod histories;
 mod planner;
 mod rules;
+mod settlements;
 mod summaries;
 mod transfers;

@@ -4,7 +4,7 @@ use syncline_model::document::rows::Row;
 
 /// The first rows of a file, as one delimiter divides them.
 pub(in crate::statement) struct TableBeginning {
-    pub(super) delimiter: u8,
+    pub(in crate::statement) delimiter: u8,
     pub(in crate::statement) rows: Vec<Row>,
 }
 

@@ -71,7 +71,7 @@ fn clean_id(cell: &str) -> &str {
 }
 
 /// Returns an id as the key of an entity, with one `-` for each run of other signs.
-fn to_key(id: &str) -> String {
+pub(in crate::statement) fn to_key(id: &str) -> String {
     let letters: Vec<char> = id.chars().filter(|letter| *letter != '#').collect();
     let is_kept = |letter: &char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_' | '.');
     let runs = letters.chunk_by(|one, next| !is_kept(one) && !is_kept(next));

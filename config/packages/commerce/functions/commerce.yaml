@@ -100,12 +100,31 @@ functions:
     examples:
       - {goods: [{sku: MUG, quantity: 2, net: 100 EUR}], net: 40 EUR, is: [{sku: MUG, quantity: 2, net: 40 EUR}]}
 
+  # The provider behind a shop's payment method, or behind a payer on the bank statement. PayPal pays out itself, whoever offers it.
+  find_provider:
+    takes: {name: text}
+    returns?: text
+    let:
+      own: "table('providers').filter(row, name.lower().startsWith(row.name.lower()))"
+      usual: "[['paypal', 'paypal|^ppcp'], ['mollie', 'mollie'], ['adyen', 'adyen']].filter(one, name.lower().matches(one[1]))"
+    is: "coalesce(own[0].provider, usual[0][0], null)"
+    examples:
+      - {name: mollie_wc_gateway_ideal, is: mollie}
+      - {name: Stichting Mollie Payments, is: mollie}
+      - {name: ppcp-gateway, is: paypal}
+
   # The row of an ERP's table for a provider's money. Providers share the row `base` until one has a row of its own; then each needs one.
+  # A row for the payment method comes before that of its provider.
   name_clearing:
     takes: {rows: list, base: text, provider?: text}
     returns: text
-    is: "provider != null && rows.exists(row, row.name.matches('^' + base + '_[a-z]')) ? base + '_' + provider : base"
+    let:
+      has_own: "provider != null && rows.exists(row, regex.replace(row.name, '_[A-Z]{3}$', '') == base + '_' + provider)"
+    is: >-
+      provider == null || !rows.exists(row, row.name.matches('^' + base + '_[a-z]')) ? base
+      : base + '_' + (has_own ? provider : default(find_provider(provider), provider))
     examples:
+      - {rows: [{name: clearing_mollie}], base: clearing, provider: mollie_wc_gateway_ideal, is: clearing_mollie}
       - {rows: [{name: clearing}, {name: clearing_USD}], base: clearing, provider: paypal, is: clearing}
       - {rows: [{name: clearing_stripe}], base: clearing, provider: paypal, is: clearing_paypal}
 

@@ -72,3 +72,21 @@ functions:
     examples:
       - {within: {page: 2}, position: 1, count: 2, chart: {}, is: {list: 1, page: 2, chart: {}}}
       - {within: null, position: 1, count: 2, chart: {}, is: null}
+
+  list_provider_names:
+    takes: {method: text}
+    returns: [text]
+    is: "distinct([method.lower(), find_provider(method)].filter(name, name != null && name != ''))"
+    examples:
+      - {method: ppcp-gateway, is: [ppcp-gateway, paypal]}
+
+  # The providers for which the rows `base_…` of an ERP's table name an account; none if the shared row `base` names it too.
+  list_account_holders:
+    takes: {rows: list, base: text, account: text}
+    returns: [text]
+    let:
+      names: "rows.map(row, default(row.value, '') == account && row.name.startsWith(base), regex.replace(row.name, '_[A-Z]{3}$', ''))"
+    is: "base in names ? [] : distinct(names.map(name, name.substring(size(base) + 1)))"
+    examples:
+      - {rows: [{name: clearing, value: A}, {name: clearing_paypal_USD, value: B}], base: clearing, account: B, is: [paypal]}
+      - {rows: [{name: clearing, value: A}, {name: clearing_paypal, value: A}], base: clearing, account: A, is: []}

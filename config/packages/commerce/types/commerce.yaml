@@ -164,3 +164,6 @@ types:
 
   # The row that a table lacks: the cells of its `key`, and the `choices` for one further `column`.
   row_offer: {title: text, table: text, key: map, column: text, choices: [{value: text, label: text}]}
+
+tables:
+  providers: {name: text, provider: code}

@@ -57,6 +57,8 @@ types:
     assumed?: bool                     # the shop records no amount, so this is the order's present total
     via: text                          # provider, bank or gift_card
     provider?: text                    # its package, such as stripe, if the shop says so
+    reference?: text                   # the provider's id, if `id` is another
+    known_as?: [text]                  # its payment method and the provider behind that, as the ERP's table may name them
 
   provider_line:
     id: text
@@ -82,6 +84,7 @@ types:
     journal?: text
     customer?: stated_party
     corrects?: text                    # the id of the entry that it credits or reverses
+    kept_for?: [text]                  # the providers whose own clearing account it is on
     turnover?: number                  # its debits plus its credits on customers' accounts, in the company's currency
     lines: [ledger_line]
 

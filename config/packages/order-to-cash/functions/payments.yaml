@@ -41,6 +41,7 @@ functions:
       sentences:
         no_reference: "'it names no invoice of the ERP'"
         no_payout: "'it fits no payout of the provider'"
+        not_settled: "'no settlement file of ' + about + ' has it yet'"
         unknown_invoices: "'the ERP has no invoice ' + about"
         above_stated: "'it is more than the payer states for invoices'"
         left_over: "'it is left over'"
@@ -61,6 +62,7 @@ functions:
     let:
       causes:
         - ["trouble.startsWith('it names no invoice')", "'Payment without a known reference'"]
+        - ["trouble.startsWith('no settlement file')", "'Payout without a settlement file'"]
         - ["trouble.endsWith(' from another payer')", "'Payment by another payer'"]
         - ["trouble.startsWith('the bank marks') || trouble.startsWith('its type ')", "'Receipt that may be no payment'"]
         - ["trouble.contains(' had only ')", "'Overpayment'"]
@@ -73,3 +75,23 @@ functions:
     takes: {system: text}
     returns: text
     is: "has_role('receivables.reverse_payment') ? system + ' will reverse ' : 'You will be asked to reverse in ' + system + ' '"
+
+  # A provider's day may be in a later time zone than the bank's.
+  may_arrive:
+    takes: {paid: date, until: date, day: date}
+    returns: bool
+    is: "date(add_days(day, 1)) >= paid && day <= until"
+
+  add_met_payout:
+    takes: {payouts: [met_payout], new: met_payout}
+    returns: [met_payout]
+    let:
+      others: "payouts.filter(one, one.key != new.key)"
+    is: "others.filter(one, one.date > new.date) + [new] + others.filter(one, one.date <= new.date)"
+
+  list_met_payouts:
+    takes: {payouts: [met_payout], day: date}
+    returns: [text]
+    let:
+      possible: "payouts.filter(one, may_arrive(one.date, one.until, day))"
+    is: "possible.map(one, one.date <= day, one.key) + possible.map(one, one.date > day, one.key)"

@@ -30,6 +30,7 @@ functions:
       payer_key?: "line.party_account + line.name == '' ? null : sha256(regex.replace(line.party_account + '/' + line.name, ' ', '').upper()).substring(0, 24)"
       doubt?: doubt
       returns?: line.returns
+      settled_by?: "line.amount > 0 && doubt == null && !is_provider(line.name) ? find_provider(line.name) : null"
       may_be_refund?: "line.amount < 0 ? true : null"
 
   # The payer's reference may be a number of their own, so it counts last.
@@ -60,3 +61,16 @@ functions:
     is: >-
       line.amount <= 0 || is_whole ? null
       : distinct(shares.map(one, one.number)).map(number, {'number': number, 'amount': sum(groups[number].map(one, one.amount))})
+
+  to_settled_payout:
+    takes: {line: settled_line}
+    returns: {amount: money, date: date, provider: text, fees: money, settled: settled_payout}
+    is:
+      amount: money(-line.amount, line.currency)
+      date: line.date
+      provider: line.name
+      fees: money(line.fee, line.net_currency)
+      settled:
+        lines: default(line.lines, 1)
+        until: default(line.until, line.date)
+        converted?: "has(line.converted) ? money(line.converted, line.net_currency) : null"

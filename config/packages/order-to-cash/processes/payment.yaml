@@ -52,6 +52,7 @@ fields:
   taken_back: text
   payouts: [text]
   shop_payouts: [text]
+  settled_by: text
   fees: money
   returns: [{id: text, amount: money, date: date}]
   revoked: [text]
@@ -78,6 +79,7 @@ messages:
   invoice.released: {is: event, data: {amount: money, why: text}, out_of_turn: hold}
   order.invoiced: {is: event, data: {numbers: [text], is_collected?: bool}, out_of_turn: hold}      # by the shop or a carrier
   payer.known: {is: event, data: {customers: [text]}, out_of_turn: ignore}
+  payment.payouts_met: {is: event, data: {payouts: [text]}, out_of_turn: defer}
   payment.book_payout: {is: command, data: {provider?: text, fees: number}}
   payment.apply: {is: command, data: {shares: [payment_share]}}
   payment.unapply: {is: command, data: {invoice: text, reason?: text}}      # the key of an invoice, or `all`
@@ -194,6 +196,7 @@ effects:
   pass_debit: {send: {to: {entity: item}, event: bank.debited}, failure: exception}
   decline_debit: {send: {to: {entity: item}, event: bank.debit_taken}, failure: exception}
   find_payouts: {call: payments.find_payouts, failure: exception}
+  meet: {send: {to: {process: payout_meeting, key: item}, event: meeting.received}, failure: exception}
   tell_payout: {send: {to: {process: payout, key: item}, command: payout.received}}
   confirm_payout: {send: {to: {process: payout, key: item}, command: payout.confirm}, failure: exception}
 
@@ -318,6 +321,7 @@ states:
       choices:
         The difference is booked by hand: {answer: booked_by_hand, ask: reason}
 
+  meeting: {interrupts: finding, call: [meet], waits_for: [payment.payouts_met]}
   finding_payout: {interrupts: finding, call: [find_payouts]}
   telling_payout: {interrupts: finding, call: [tell_payout, confirm_payout]}
   paid_out: {at: [{time: "now + end_after()", due: end}]}

@@ -20,11 +20,13 @@ fields:
   decided: [decided_booking]
   provider: text
   is_stated: bool
+  settled: settled_payout
   next: text
   reason: text
 
 messages:
-  payout.paid: {is: event, starts: true, data: {amount: money, date: date, provider?: text, fees?: money, other?: money}, out_of_turn: ignore}
+  payout.paid:
+    {is: event, starts: true, data: {amount: money, date: date, provider?: text, fees?: money, other?: money, settled?: settled_payout}, out_of_turn: ignore}
   # From its line of the bank statement. The second is only for a payout that is reported already.
   payout.received: {is: command, starts: true, data: {amount: money, date: date, provider?: text, fees?: money}}
   payout.confirm: {is: command, data: {date: date}, out_of_turn: ignore}
@@ -46,10 +48,11 @@ effects:
   sum_lines: {call: payments.sum_payout, failure: exception}
   book_payout: {call: receivables.book_payout, failure: exception}
   book_difference: {call: receivables.book_adjustment, failure: exception}
+  announce: {send: {to: {process: payout_meeting, key: item}, event: meeting.paid}, failure: exception}
 
 states:
   new: {}
-  expected: {after: {7d: {due: arrival}}}
+  expected: {call: [announce], after: {7d: {due: arrival}}}
 
   missing:
     interrupts: expected

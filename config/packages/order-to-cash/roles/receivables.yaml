@@ -121,7 +121,7 @@ operations:
     returns: {id: text}
 
   # Moves `amount` from the clearing account to `account`, or back if it is negative. `account` is `disputes` for money that a provider
-  # holds back, or `exchange` for a loss by its conversion.
+  # holds back, `exchange` for a loss by its conversion, or `fees`.
   book_adjustment:
     optional: true
     input: {reference: text, date: date, amount: money, account: text, provider?: text}

@@ -74,3 +74,16 @@ cases:
       - {event: payment.received, to: payment/471, data: {date: "2026-12-03", amount: {amount: 26.00, currency: EUR}}}
       - {event: payment.received, to: payment/L-2, data: {date: "2026-12-27", amount: {amount: 1250.50, currency: EUR}}}
       - {event: payment.received, to: payment/L-3, data: {amount: {amount: 1250.00, currency: EUR}}}
+
+  - name: a settlement file gives its lines and its payout
+    file: settlement.csv
+    text: |
+      Date,Payment method,Currency,Amount,Status,ID,Description,Settlement currency,Settlement amount,Settlement reference
+      2026-12-14 09:12:40,ideal,EUR,50.00,paidout,tr_a,Order 1001 of ann1@example.com,EUR,50.00,7654321.2612.02
+      2026-12-16 04:10:00,,EUR,-0.35,,,Withheld fees,EUR,-0.35,7654321.2612.02
+    then:
+      - event: settlement.listed
+        to: settlement_line/mollie-b96823ffa1d51332bc10
+        data: {kind: charge, amount: {amount: 50.00, currency: EUR}, references: [tr_a, "1001"], payout: mollie-7654321.2612.02-EUR}
+      - {event: settlement.listed, to: settlement_line/mollie-18f021acb051f695c0f7, data: {kind: fee}}
+      - {event: payout.paid, to: payout/mollie-7654321.2612.02-EUR, data: {amount: {amount: 49.65, currency: EUR}, fees: {amount: 0.35, currency: EUR}}}

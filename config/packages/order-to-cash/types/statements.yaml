@@ -15,6 +15,27 @@ types:
     information: text
     documents: [payment_share]
 
+  # A line of a provider's settlement file (docs/guides/settlements.md#lines).
+  settled_line:
+    id: text
+    number: text
+    name: text
+    kind: text
+    code: text
+    date: date
+    amount: number
+    currency: text
+    fee: number
+    net_currency: text
+    references: [text]
+    payout?: text
+    converted?: number
+    lines?: number
+    until?: date
+
+  met_payout: {key: text, date: date, until: date}
+  settled_payout: {lines: number, until: date, converted?: money}
+
   # Money that has come in, or with a minus has gone back.
   received_payment:
     channel: text
@@ -33,6 +54,7 @@ types:
     doubt?: text               # why it pays nothing until a person says so
     returns?: text             # the key of the payment that it takes back
     may_be_refund?: bool       # a debit is first offered to the invoices that wait for a refund
+    settled_by?: text          # the provider whose settlement files may have it
 
   # Money that has left the bank account. `debit` is the id of its record.
   bank_debit: {debit: text, amount: money, date: date}

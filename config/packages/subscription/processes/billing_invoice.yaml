@@ -221,7 +221,7 @@ states:
   written_off:
     hold:
       cause: "'Written off in billing'"
-      reason: "'billing has given up the invoice ' + billing_invoice.number + ' of ' + billing_invoice.customer + ', which is still open in the ERP. Write it off on its page, if you agree'"
+      reason: "'billing has given up the invoice ' + billing_invoice.number + ' of ' + billing_invoice.customer + '. If you agree, write it off on its page, and then close this'"
       choices:
         It is seen to: {retry: true}
     on:

@@ -1,11 +1,12 @@
 //! Reads and extends the records of an account's days, by which the lines of a file are recognized.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::try_join_all;
 use syncline_base::deliver::DeliverError;
 use syncline_formats::statement::{BankStatement, BookingDay, DayOutcome, DayPart, ReturnFinder};
-use syncline_model::builtin::STATEMENT_DAY;
+use syncline_model::builtin::{STATEMENT_CHAIN, STATEMENT_DAY};
 use syncline_model::envelope::Envelope;
 use syncline_model::id::EntityId;
 use syncline_model::value::Value;
@@ -191,13 +192,35 @@ impl<'f> FileDays<'f> {
         Ok(())
     }
 
+    /// Returns the accounts that have had a statement, and may be this one's under another layout.
+    async fn list_aliases(&self, statement: &BankStatement) -> Result<Vec<String>, DeliverError> {
+        let mut known = Vec::new();
+        for key in self.request.receiver.source.preset.format.list_alias_keys(statement) {
+            if self
+                .request
+                .ingress
+                .messages
+                .read(&self.request.name_entity(STATEMENT_CHAIN, &key)?, 1)
+                .await?
+                .is_some()
+            {
+                known.push(key);
+            }
+        }
+        Ok(known)
+    }
+
     /// Compares the file's debits with the credits of their account, and its credits with the later debits.
     pub(super) async fn mark_returns(
         &self,
         outcomes: &mut [(&BankStatement, DayOutcome<'_>)],
     ) -> Result<(), DeliverError> {
         let mut finders: BTreeMap<String, ReturnFinder> = BTreeMap::new();
+        let mut aliases = BTreeMap::new();
         for (statement, outcome) in &*outcomes {
+            if let Entry::Vacant(place) = aliases.entry(statement.account_key()) {
+                place.insert(self.list_aliases(statement).await?);
+            }
             finders.entry(statement.account_key()).or_default().want(outcome);
         }
         for (account, finder) in &mut finders {
@@ -208,6 +231,9 @@ impl<'f> FileDays<'f> {
                 match self.own.get(&(account.clone(), day.clone())) {
                     Some(own) => finder.offer(&day, &own.known, true),
                     None => finder.offer(&day, &self.read(account, &day).await?, false),
+                }
+                for alias in &aliases[account] {
+                    finder.offer(&day, &self.read(alias, &day).await?, false);
                 }
             }
         }

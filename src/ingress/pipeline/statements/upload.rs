@@ -10,7 +10,8 @@ use syncline_base::outcome::BatchReport;
 use syncline_base::problem::Refusal;
 use syncline_formats::BodyFormat;
 use syncline_formats::statement::{
-    BankLayout, LineFate, ReportedLine, StatementError, StatementFile, StatementReport, describe_totals,
+    BankLayout, LineFate, ReportedLine, SettlementLayout, StatementError, StatementFile, StatementReport,
+    describe_totals,
 };
 use syncline_model::class::{Latency, ServiceClass};
 use syncline_model::document::{Item, Reader};
@@ -51,11 +52,22 @@ fn refuse_line(why: String) -> ReportedLine {
     ReportedLine { fate: LineFate::Refused, why, ..ReportedLine::default() }
 }
 
-fn read_layout(text: &str) -> Result<BankLayout, Refusal> {
+/// Makes the text of a file for `banks/` the only declared layout of `format`. Returns its name.
+fn declare_layout(format: &mut BodyFormat, text: &str) -> Result<String, Refusal> {
     let reader = Reader::default();
-    let layout = reader.read("layout", text).and_then(|node| BankLayout::read(&Item::root(&node, &reader)));
+    let name = reader.read("layout", text).and_then(|node| {
+        let item = Item::root(&node, &reader);
+        if node.get("settlement").is_some() {
+            let layout = SettlementLayout::read(&item)?;
+            format.set_settlements([layout.clone()].into());
+            return Some(layout.name().to_owned());
+        }
+        let layout = BankLayout::read(&item)?;
+        format.set_banks([layout.clone()].into());
+        Some(layout.name().to_owned())
+    });
     let problems = reader.problems();
-    layout.filter(|_| problems.is_empty()).ok_or_else(|| Refusal::Malformed(problems.to_string()))
+    name.filter(|_| problems.is_empty()).ok_or_else(|| Refusal::Malformed(problems.to_string()))
 }
 
 impl UploadedLines {
@@ -263,15 +275,9 @@ impl Ingress {
     ) -> Result<StatementReport, Refusal> {
         let receiver = self.choose_statement_source(source)?;
         self.rights.check(who, ActionKind::Send, &receiver.source.name, None).await?;
-        let layout = read_layout(layout)?;
-        let upload = StatementUpload {
-            source: None,
-            account: Some(layout.name().to_owned()),
-            is_preview: true,
-            content,
-        };
         let mut format = receiver.source.preset.format.clone();
-        format.set_banks([layout].into());
+        let account = Some(declare_layout(&mut format, layout)?);
+        let upload = StatementUpload { source: None, account, is_preview: true, content };
         let name = sender::name(&receiver.source.name, &who.0).into();
         let read =
             self.take_upload_as(format, receiver, FeedSender { name: &name, by: Some(who) }, &upload).await;

@@ -205,7 +205,7 @@ impl Story for PaymentStory {
     // Each is now stored only where a hold can show it, and holds are compared.
     const UNCOMPARED: &'static [&'static str] = &["field trouble", "field suggestions"];
     // No history has a restore, so the companies lack the search that the release did not have. The process's cases cover it.
-    // The same holds for the account for disputes, and for debits that settle a refund.
+    // The same holds for the account for disputes, for debits that settle a refund, and for settlement files.
     const UNREACHED: &'static [&'static str] = &[
         "effect find_lost",
         "effect find_lost_on_invoices",
@@ -217,6 +217,8 @@ impl Story for PaymentStory {
         "effect pass_debit",
         "effect decline_debit",
         "state settling",
+        "effect meet",
+        "state meeting",
     ];
     // The empty transitions for a letter that has arrived.
     const HARMLESS_FAULTS_MAX: usize = 4;

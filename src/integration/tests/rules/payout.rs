@@ -12,13 +12,14 @@ struct PayoutStory;
 impl Story for PayoutStory {
     const PROCESS: &'static str = "payout";
     const LENGTH: usize = 16;
-    // The release knows no converted lines. The cases of the process reach these.
+    // The release knows no converted lines and no settlement files. The cases of the process reach these.
     const UNREACHED: &'static [&'static str] = &[
         "state converted",
         "choice converted: Book the difference",
         "choice converted: It is booked by hand",
         "state adjusting",
         "effect book_difference",
+        "effect announce",
     ];
 
     fn list_companies() -> Vec<Company> {

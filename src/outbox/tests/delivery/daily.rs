@@ -108,7 +108,7 @@ async fn nodes_share_one_budget() {
 
 #[tokio::test(start_paused = true)]
 async fn a_smaller_allowance_than_the_file_assumes_is_used_up() {
-    let mut world = World::running(&[&write_connector("calls: 5000, left: \"headers['x-left']\"")]).await;
+    let world = World::running(&[&write_connector("calls: 5000, left: \"headers['x-left']\"")]).await;
     let mut left = 60;
     world.vendor.behave(move |_| {
         left -= 1;

@@ -25,6 +25,8 @@ pub(super) fn find(Difference { status, input, aspects }: &Difference) -> Option
         Some("a new shipment that is found without a change in the ERP no longer stops the order")
     } else if aspects.len() == 1 && was("timers", "refused.at.0") {
         Some("only an order that is migrated leaves a refusal by itself because of a SKU")
+    } else if input.contains("\"assumed\":true") && was("field report", "\"assumed\":true") {
+        Some("an assumed payment keeps the amount that was first reported")
     } else {
         find_correction(aspects)
     }

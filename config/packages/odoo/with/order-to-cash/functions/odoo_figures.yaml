@@ -194,11 +194,13 @@ functions:
         move.move_type in ['out_invoice', 'out_receipt'] ? 'invoice' : move.move_type == 'out_refund' ? 'credit_note'
         : move.journal_id[0] == books.exchange_journal && items.exists(item, item.is_exchange) ? 'exchange' : 'other'
       lines: "flatten(items.map(item, size(item.matches) == 0 ? [item.line] : odoo_split_item(item, kind, matches)))"
+      holders: "default(books.holders[string(move.journal_id[0])], [])"
       content:
         kind: kind
         void: "move.state == 'posted' ? null : true"
         corrects: "move.reversed_entry_id == false ? null : string(move.reversed_entry_id[0])"
         turnover: "sum(items.map(item, item.turnover))"
+        kept_for?: "size(holders) == 0 ? null : holders"
         lines: "move.statement_line_id == false ? lines : odoo_net_statement(lines)"
     is: "merge(odoo_heading(move, items, details, labels), content)"
 

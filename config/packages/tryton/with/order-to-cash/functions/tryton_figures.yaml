@@ -64,6 +64,7 @@ functions:
       customer: "invoice == null ? null : {'name': invoice.party.name, 'email': invoice.party.email}"
       corrects: "is_credit && size(invoice.origin_invoices) > 0 ? string(invoice.origin_invoices[0].move) : cancelled"
       turnover: "tryton_turnover(move.lines.filter(line, default(chart.kinds[string(line.account)], '') == 'receivable'))"
+      kept_for?: "cel.bind(holders, flatten(move.lines.map(line, default(chart.holders[string(line.account)], []))), size(holders) == 0 ? null : holders)"
       lines: lines
 
   tryton_entry_line:

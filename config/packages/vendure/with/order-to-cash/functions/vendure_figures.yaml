@@ -18,6 +18,8 @@ functions:
       amount: "vendure_stated_money(amount, order)"
       via: "lookup('vendure_payment_methods', method, 'arrives') == 'shop' ? 'provider' : 'bank'"
       provider: "is_of_stripe ? 'stripe' : null"
+      reference: "is_of_stripe ? null : or_null(default(record.transactionId, ''))"
+      known_as: "list_provider_names(is_of_stripe ? 'stripe' : method)"
 
   # A cancellation lowers an order's totals. If the shop had money for it, or all is cancelled, it was sold for what its payments are made out for.
   # Null if the totals still say what was sold.

@@ -86,6 +86,8 @@ functions:
       assumed: "amount > 0"
       via: "route == 'bank' ? 'bank' : 'provider'"
       provider: "route == 'stripe' ? 'stripe' : route == 'bank' ? null : method"
+      reference: "route in ['stripe', 'bank'] ? null : or_null(default(document.transaction_id, ''))"
+      known_as: "route == 'bank' ? null : list_provider_names(route == 'stripe' ? route : method)"
 
   # Before version 10.9, Stripe's plugin kept only the id of the latest refund, in the order. Completing an unpaid order
   # gives it a day of payment (WC_Order::maybe_set_date_paid), which says nothing about a transfer.

@@ -125,6 +125,7 @@ operations:
           home: "or_null(steps.journals[0].country_code)"
           exchange_journal: odoo_id(steps.company.currency_exchange_journal_id)
           exchange_accounts: steps.exchange
+          holders: "index_by(steps.journals, 'id').transformMap(id, rows, list_account_holders(table('odoo'), 'clearing_journal', rows[0].code))"
       clearing:
         call: sum_records
         with:

@@ -57,6 +57,9 @@ operations:
       chart:
         result:
           kinds: steps.kinds
+          holders: >-
+            index_by(steps.accounts.rows.filter(row, row.id in steps.clearing), 'id')
+            .transformMap(id, rows, list_account_holders(table('tryton'), 'clearing_account', rows[0].code))
           currency: steps.company.currency
           exchange: "default(steps.settings.currency_exchange_journal, 0)"
           # A part of a tax has the countries of the whole.

@@ -1,0 +1,68 @@
+//! A provider's settlement file is a witness of what was paid, and of the fees and payouts.
+
+use serde_json::{Value as Json, json};
+
+use crate::company::{Company, entry, euros, invoice, line, paid_order, payment, show_row, with};
+
+const DAY: &str = "2026-11-30";
+const PAID_OUT: &str = "2026-12-03";
+
+/// An order of 119.00 that Mollie settles in the next month, with 0.50 of fees.
+fn build(paid: i64, booked_fees: i64, kept_for: &str) -> Company {
+    let mut sale = paid_order("7", DAY, 10_000);
+    sale["payments"][0] = with(
+        sale["payments"][0].clone(),
+        &json!({"reference": "tr_7", "provider": "ideal", "known_as": ["ideal", "mollie"]}),
+    );
+    let settle = |id: &str, kind: &str, cents: i64, references: &[&str]| -> Json {
+        json!({"id": id, "provider": "mollie", "kind": kind, "date": PAID_OUT, "amount": euros(cents), "fee": euros(0),
+               "references": references, "payout": "mollie-1"})
+    };
+    let payout =
+        [line("bank", paid - 50), line("fees", booked_fees), line("clearing", 50 - paid - booked_fees)];
+    let entries = [
+        invoice("INV-7", "shop-7", DAY, 10_000),
+        with(payment("P-7", "INV-7", DAY, "clearing", 11_900), &json!({"kept_for": [kept_for]})),
+        with(entry("O-1", PAID_OUT, &payout), &json!({"references": ["mollie-1"], "kept_for": ["mollie"]})),
+    ];
+    let settled = vec![
+        settle("a", "charge", paid, &["tr_7"]),
+        settle("b", "fee", -50, &[]),
+        settle("c", "reserve", -1_000, &[]),
+        json!({"id": "mollie-1", "provider": "mollie", "date": PAID_OUT, "amount": euros(paid - 50)}),
+    ];
+    Company { settled, ..Company::new(&[sale], &entries) }.receive("L1", PAID_OUT, paid - 50, "Mollie")
+}
+
+fn list_summaries(company: &Company) -> Vec<String> {
+    let reports = ["2026-11", "2026-12"].map(|month| company.tie_out(month));
+    reports.into_iter().flat_map(|report| report.findings).map(|finding| finding.summary).collect()
+}
+
+#[test]
+fn right_books_have_no_finding_and_their_fees_are_checked() {
+    let company = build(11_900, 50, "mollie");
+    assert_eq!(list_summaries(&company), [""; 0]);
+    assert_eq!(show_row(&company.tie_out("2026-12"), "fees:EUR"), "0.50 0.50 equal");
+    assert_eq!(list_summaries(&build(11_900, 50, "ideal")), [""; 0]);
+}
+
+#[test]
+fn money_that_nobody_paid_and_wrong_fees_are_found() {
+    let unpaid = list_summaries(&build(5_000, 50, "mollie"));
+    assert!(unpaid[0].contains("has 50.00 EUR, but Erp has 119.00 EUR in entry P-7"), "{unpaid:?}");
+    let fees = list_summaries(&build(11_900, 70, "mollie"));
+    assert!(fees.iter().any(|summary| summary.contains("has 0.50 EUR, but Erp has 0.70 EUR")), "{fees:?}");
+}
+
+#[test]
+fn a_payment_on_another_providers_account_is_found_with_or_without_a_file() {
+    let moved = build(11_900, 50, "paypal");
+    for company in [Company { settled: Vec::new(), ..build(11_900, 50, "paypal") }, moved] {
+        let findings = company.list_findings();
+        assert!(
+            matches!(&findings[..], [only] if only.starts_with("open other_account 119.00")),
+            "{findings:?}"
+        );
+    }
+}
