@@ -103,6 +103,7 @@ pub(crate) enum PayoutCall {
 }
 
 #[derive(Debug, Incoming)]
+#[expect(clippy::large_enum_variant, reason = "there is one at a time, and most are the large one")]
 pub(crate) enum PayoutOutcome {
     SumLines(CallEnd<PayoutPage>),
     BookPayout(CallEnd),

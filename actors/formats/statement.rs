@@ -28,8 +28,8 @@ pub use day::{BookingDay, DayOutcome, DayPart, DayRecord, ReturnFinder};
 pub use layout::BankLayout;
 pub use proposal::LayoutProposal;
 pub use report::{LineFate, ReportedLine, StatementReport};
-pub use settlement::SettledLine;
-pub use settlement::layout::SettlementLayout;
+#[doc(hidden)]
+pub use settlement::{SettledLine, layout::SettlementLayout};
 
 use super::{BodyFormat, FormatError, FormatKind, charset, mt940};
 

@@ -115,7 +115,7 @@ impl Invoice {
         }
         match self.bank_debit.take() {
             Some(BankDebit { debit, .. }) => {
-                turn.call(&InvoiceCall::AnswerDebit(debit, TakenDebit { is_taken: true }))
+                turn.call(&InvoiceCall::AnswerDebit(debit, TakenDebit { is_taken: true }));
             }
             None if refund.payment.is_none() => self.transfers.push(refund.amount.clone()),
             None => {}

@@ -10,7 +10,6 @@ use crate::commerce::{
 use crate::rules::{Data, Funds, Incoming, Text};
 
 #[derive(Debug, Incoming)]
-#[expect(clippy::large_enum_variant, reason = "there is one at a time, and most are the large one")]
 pub(crate) enum PaymentMessage {
     /// The shop and the provider may both report one payment, and a statement may be imported twice.
     #[data(name = "payment.received")]

@@ -272,7 +272,7 @@ impl Payment {
         match report.doubt {
             Some(doubt) => self.trouble = Some(doubt),
             None if let Some(provider) = &report.settled_by => {
-                self.explain(PaymentTrouble::NotSettled, provider, turn)?
+                self.explain(PaymentTrouble::NotSettled, provider, turn)?;
             }
             None if report.payout => self.explain(PaymentTrouble::NoPayout, "", turn)?,
             None if report.booked_in.is_none() => self.explain(PaymentTrouble::NoReference, "", turn)?,

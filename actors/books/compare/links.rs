@@ -184,7 +184,7 @@ impl<'f> EntryLinks<'f> {
             own.lines.push(place);
             own.sale =
                 own.sale.or_else(|| line.labels.references.iter().find_map(|reference| sales[reference]));
-            own.lost = own.lost.or(line.is_lost.then_some(place));
+            own.lost = own.lost.or_else(|| line.is_lost.then_some(place));
         }
         for own in all.values_mut() {
             // Money can come back after a chargeback was lost.

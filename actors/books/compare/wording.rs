@@ -146,6 +146,14 @@ fn name_provider_line(line: &ProviderLine) -> &'static str {
     }
 }
 
+/// Gives a line of a settlement file its provider as its system.
+fn name_filer(line: &ProviderLine, document: FindingDocument) -> FindingDocument {
+    if line.filed_by.is_empty() {
+        return document;
+    }
+    FindingDocument { is_booked: false, system: capitalize(&line.filed_by), ..document }
+}
+
 pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDocument {
     let facts = inputs.facts;
     let build = |origin: &RecordOrigin, kind: &str, day: Date, money: Option<&MoneyAmount>| FindingDocument {
@@ -210,11 +218,7 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         }
         RecordKey::Provider(place) => {
             let line = &facts.provider_lines[place];
-            let document = build(&line.origin, name_provider_line(line), line.time.day, Some(&line.amount));
-            if line.filed_by.is_empty() {
-                return document;
-            }
-            FindingDocument { is_booked: false, system: capitalize(&line.filed_by), ..document }
+            name_filer(line, build(&line.origin, name_provider_line(line), line.time.day, Some(&line.amount)))
         }
         RecordKey::Bank(place) => {
             let line = &facts.bank_lines[place];

@@ -175,6 +175,11 @@ fn the_map_shows_a_state_below_the_step_that_it_interrupts() {
     let map: Vec<_> = process(PAYOUT).draw_map().into_iter().map(describe).collect();
     assert_eq!(
         map,
-        ["new", "expected missing", "booking unbooked summing", "matched failed booked_by_hand given_up"]
+        [
+            "new",
+            "expected missing",
+            "booking converted unbooked adjusting summing",
+            "matched failed booked_by_hand given_up"
+        ]
     );
 }

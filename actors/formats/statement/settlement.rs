@@ -14,12 +14,11 @@ use syncline_model::document::rows::Row;
 use syncline_model::money::find_decimals;
 use syncline_model::value::Value;
 
-use self::layout::{SettlementColumn, SettlementLayout};
+use self::layout::{SettledKind, SettlementColumn, SettlementLayout};
 use self::row::{SettlementBatch, SettlementRows};
 use super::layout::fold_word;
 use super::table::beginning::TableBeginning;
-use super::table::row::{name_columns, to_key};
-use super::table::split_rows;
+use super::table::row::{name_columns, split_rows, to_key};
 use super::{LINES_MAX, StatementError, StatementFile};
 use crate::{FormatError, shorten};
 
@@ -28,29 +27,6 @@ const TRANSIT_DAYS_MAX: i64 = 7;
 
 /// The same from the last row of a payout whose own day the file does not have. It may be paid out once a month.
 const UNDATED_DAYS_MAX: i64 = 35;
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum SettledKind {
-    Charge,
-    Refund,
-    Chargeback,
-    Fee,
-    Payout,
-    /// Money that the provider holds back, or releases. It stays on the clearing account meanwhile.
-    Reserve,
-    Unknown,
-}
-
-impl SettledKind {
-    /// Returns true if such a line brings money in, false if it takes money out, and `None` if it may do either.
-    fn get_sign(self) -> Option<bool> {
-        match self {
-            Self::Charge => Some(true),
-            Self::Refund | Self::Payout => Some(false),
-            Self::Chargeback | Self::Fee | Self::Reserve | Self::Unknown => None,
-        }
-    }
-}
 
 /// One change of a provider's balance.
 #[doc(hidden)]
@@ -134,13 +110,13 @@ impl SettledLine {
 pub(super) fn read<'l>(
     text: &str,
     beginnings: &[TableBeginning],
-    layouts: impl Iterator<Item = &'l SettlementLayout> + Clone,
+    layouts: impl Iterator<Item = &'l SettlementLayout>,
 ) -> Option<Result<StatementFile, StatementError>> {
-    layouts.clone().next()?;
+    let layouts = Some(layouts.collect::<Vec<_>>()).filter(|all| !all.is_empty())?;
     let mut headers = beginnings.iter().flat_map(|one| one.rows.iter().map(|row| (one.delimiter, row)));
     headers.find_map(|(delimiter, header)| {
         let names: Vec<_> = name_columns(header).iter().map(|name| fold_word(name)).collect();
-        match layouts.clone().filter(|layout| layout.fits(&names)).collect::<Vec<_>>()[..] {
+        match layouts.iter().filter(|layout| layout.fits(&names)).collect::<Vec<_>>()[..] {
             [] => None,
             [layout] => Some(read_rows(text, (delimiter, header), layout)),
             ref several => {
@@ -177,7 +153,7 @@ fn read_rows(
         }
         match reader.read(&row) {
             Ok(Some(line)) => {
-                batches.entry(reader.find_batch(&row)).or_insert((row.line, Vec::new())).1.push(line)
+                batches.entry(reader.find_batch(&row)).or_insert((row.line, Vec::new())).1.push(line);
             }
             Ok(None) => file.not_booked += 1,
             Err(why) => {

@@ -7,12 +7,12 @@ pub(super) mod row;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use syncline_model::document::rows::{Row, RowFormat, RowSplitter};
+use syncline_model::document::rows::Row;
 
 use self::balances::{BalancedRun, put_oldest_first, split_runs};
 use self::beginning::{TableBeginning, find_title_account};
 use self::cells::is_day;
-use self::row::{EntryReader, TableEntry, get_cell, is_summary, name_columns};
+use self::row::{EntryReader, TableEntry, get_cell, is_summary, name_columns, split_rows};
 use super::layout::{BankLayout, BookingStatus, fold_word, list_shipped};
 use super::proposal::{LayoutDoubt, LayoutProposal, SampledTable, find_doubt, find_unknown_header};
 use super::settlement::layout::{SettlementLayout, list_unmistakable};
@@ -36,17 +36,6 @@ const PAYPAL_AS_BANK: &str = "this reads PayPal as a bank account. If your shop 
                               `{settlement: paypal, like: paypal}` in banks/paypal.yaml before you import its files";
 
 const DELIMITERS: [u8; 4] = *b";,\t|";
-
-/// Returns the rows that have a cell, or the error of an open quote.
-pub(super) fn split_rows(text: &[u8], delimiter: u8) -> impl Iterator<Item = Result<Row, String>> + use<> {
-    let mut rows = RowSplitter::new(RowFormat::Csv { delimiter }, 1);
-    rows.push(text);
-    rows.end();
-    let rows = std::iter::from_fn(move || rows.next_row().map_err(|open| open.to_string()).transpose());
-    let has_cell =
-        |row: &Row| row.fault.is_some() || (0..row.cells.len()).any(|place| !get_cell(row, place).is_empty());
-    rows.filter(move |row| row.as_ref().map_or(true, has_cell))
-}
 
 fn fold_names(row: &Row) -> Vec<String> {
     (0..row.cells.len()).map(|place| fold_word(get_cell(row, place))).collect()

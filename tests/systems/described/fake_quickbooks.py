@@ -13,7 +13,13 @@ from operator import ge, gt, le, lt
 from judge_quickbooks import judge_answer, judge_request
 
 KINDS = {kind.lower(): kind for kind in ("Customer", "Invoice", "CreditMemo", "Payment", "Purchase", "JournalEntry")}
-ACCOUNTS = {"Checking": "bank", "Payment provider": "clearing", "Bank Charges": "fees", "Debtors": "receivables", "Disputes": "disputes"}
+ACCOUNTS = {
+    "Checking": "bank",
+    "Payment provider": "clearing",
+    "Bank Charges": "fees",
+    "Debtors": "receivables",
+    "Disputes": "disputes",
+}
 TEXT = r"'(?:[^'\\]|\\.)*'"
 CONDITION = rf"([\w.]+) (=|[<>]=?|in) ({TEXT}|\({TEXT}(?:, {TEXT})*\)|\(true, false\))"
 ORDERS = {"<": lt, "<=": le, ">": gt, ">=": ge}

@@ -179,7 +179,12 @@ def test_chargebacks_that_only_the_poll_brings_are_booked_and_tie_out(story):
         story.shop.place(number, 100, method="stripe")
         paid = {"payment_intent": f"pi_{number}", "currency": "gbp"}
         stripe.move("charge", 12000, stripe.add("charge", "ch", **paid))
-        taken = {"amount": 12000, "status": "needs_response", "reason": "fraudulent", "balance_transactions": [{"amount": -12000}]}
+        taken = {
+            "amount": 12000,
+            "status": "needs_response",
+            "reason": "fraudulent",
+            "balance_transactions": [{"amount": -12000}],
+        }
         disputes[number] = stripe.add("dispute", "dp", **paid, **taken)
     story.poll("woocommerce")
     story.wait_for_books(clearing=240, sales=-200, tax=-40)
@@ -271,7 +276,12 @@ def test_a_settlement_file_books_the_payout_whichever_file_comes_first(story, tm
     story.shop.refund(2)
     story.poll("woocommerce")
     story.wait_for_books(clearing=120, sales=-100, tax=-20)
-    rows = [("tr_1", "Order 1", "120.00"), ("tr_2", "Order 2", "60.00"), ("re_2", "Sorry", "-60.00"), ("", "Withheld fees", "-0.70")]
+    rows = [
+        ("tr_1", "Order 1", "120.00"),
+        ("tr_2", "Order 2", "60.00"),
+        ("re_2", "Sorry", "-60.00"),
+        ("", "Withheld fees", "-0.70"),
+    ]
     bank = f"id,date,amount,currency,name,text\nL1,{NOW:%F},119.30,GBP,Stichting Mollie Payments,7654321.2701.01\n"
     if is_bank_first:
         assert import_file(story, tmp_path, bank)["held"] == 1

@@ -88,7 +88,9 @@ def book_everything(erp, call):
         check(bank=48, fees=2, clearing=-50)
     if "book_adjustment" in erp.optional:
         for suffix, amount in [("-1", 9), ("-2", -4)]:
-            call("book_adjustment", reference=sale.reference + suffix, date=TODAY, amount=sale.to_money(amount), account="disputes")
+            call(
+                "book_adjustment", reference=sale.reference + suffix, date=TODAY, amount=sale.to_money(amount), account="disputes"
+            )
             check(disputes=amount, clearing=-amount)
     if "debit_invoice" in erp.optional:
         whole = {"parts": sale.invoice["parts"], "total": sale.invoice["total"], "purpose": "write_off"}

@@ -205,7 +205,7 @@ impl Company {
             let fields = to_value(&self.records[format!("{}/{}", record.process, record.key)]);
             (record, fields)
         });
-        facts.add_consulted(&plan, &Vec::from_iter(records));
+        facts.add_consulted(&plan, &records.collect::<Vec<_>>());
         (plan, facts, period)
     }
 

@@ -5,7 +5,6 @@ use std::sync::LazyLock;
 
 use syncline_model::document::{Item, Reader};
 
-use super::SettledKind;
 use crate::statement::layout::{
     BookingStatus, DATE_ORDERS, DECIMAL_MARKS, DateOrder, STATUSES, add_words, find_shipped, fold_word,
     read_texts,
@@ -59,6 +58,29 @@ const COLUMNS: [(&str, Column); 16] = [
     ("status", Column::Status),
 ];
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum SettledKind {
+    Charge,
+    Refund,
+    Chargeback,
+    Fee,
+    Payout,
+    /// Money that the provider holds back, or releases. It stays on the clearing account meanwhile.
+    Reserve,
+    Unknown,
+}
+
+impl SettledKind {
+    /// Returns true if such a line brings money in, false if it takes money out, and `None` if it may do either.
+    pub(super) fn get_sign(self) -> Option<bool> {
+        match self {
+            Self::Charge => Some(true),
+            Self::Refund | Self::Payout => Some(false),
+            Self::Chargeback | Self::Fee | Self::Reserve | Self::Unknown => None,
+        }
+    }
+}
+
 /// `None` stands for rows that move no money.
 const TYPES: [(&str, Option<SettledKind>); 7] = [
     ("charge", Some(SettledKind::Charge)),
@@ -98,7 +120,7 @@ fn list_all() -> &'static [SettlementLayout] {
 }
 
 /// Returns the shipped layouts whose files cannot be a bank's.
-pub(in crate::statement) fn list_unmistakable() -> &'static [SettlementLayout] {
+pub(crate) fn list_unmistakable() -> &'static [SettlementLayout] {
     &list_all()[..2]
 }
 

@@ -7,8 +7,8 @@ use syncline_model::document::rows::{Row, describe_spoiled};
 use syncline_model::hash::Hash;
 use syncline_model::money::find_decimals;
 
-use super::layout::{SettlementColumn as Column, SettlementLayout};
-use super::{SettledKind, SettledLine};
+use super::SettledLine;
+use super::layout::{SettledKind, SettlementColumn as Column, SettlementLayout};
 use crate::shorten;
 use crate::statement::layout::{BookingStatus, fold_cell, fold_word};
 use crate::statement::table::cells::{DayReader, read_amount};
@@ -198,6 +198,6 @@ impl<'r> SettlementRows<'r> {
         let words = words.map(|word| word.trim_matches(|letter: char| !letter.is_alphanumeric()));
         let numbers =
             words.filter(|word| word.contains(|letter: char| letter.is_ascii_digit()) && !word.contains('@'));
-        ids.iter().copied().chain(numbers.take(REFERENCES_MAX)).map(|word| shorten(word)).collect()
+        ids.iter().copied().chain(numbers.take(REFERENCES_MAX)).map(shorten).collect()
     }
 }

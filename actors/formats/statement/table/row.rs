@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use regex::Regex;
 use rust_decimal::Decimal;
-use syncline_model::document::rows::{Row, describe_spoiled};
+use syncline_model::document::rows::{Row, RowFormat, RowSplitter, describe_spoiled};
 use syncline_model::money::find_decimals;
 
 use super::cells::{DayReader, names_direction, read_amount};
@@ -44,6 +44,20 @@ pub(super) struct EntryReader<'r> {
 
 pub(in crate::statement) fn get_cell(row: &Row, place: usize) -> &str {
     row.cells.get(place).and_then(Option::as_deref).unwrap_or_default().trim()
+}
+
+/// Returns the rows that have a cell, or the error of an open quote.
+pub(in crate::statement) fn split_rows(
+    text: &[u8],
+    delimiter: u8,
+) -> impl Iterator<Item = Result<Row, String>> + use<> {
+    let mut rows = RowSplitter::new(RowFormat::Csv { delimiter }, 1);
+    rows.push(text);
+    rows.end();
+    let rows = std::iter::from_fn(move || rows.next_row().map_err(|open| open.to_string()).transpose());
+    let has_cell =
+        |row: &Row| row.fault.is_some() || (0..row.cells.len()).any(|place| !get_cell(row, place).is_empty());
+    rows.filter(move |row| row.as_ref().map_or(true, has_cell))
 }
 
 /// Returns true if a text is that of a balance or a sum, and nothing else.
