@@ -13,7 +13,7 @@ pub(crate) use self::letters::{
 };
 pub(crate) use self::payment_letters::{
     ClaimedInvoices, OrderClaim, PaymentShare, ReceivedPayment, SettledPayout, StatedPayout, UNKNOWN_PAYER,
-    name_meeting,
+    keep_digits, name_meeting,
 };
 use crate::rules::{Data, Funds, Kept, Text};
 

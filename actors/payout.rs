@@ -11,7 +11,8 @@ use jiff::civil::Date;
 use rust_decimal::Decimal;
 
 use crate::commerce::{
-    ClearingAdjustment, DecidedBooking, DecidedKind, EXCHANGE, SettledPayout, StatedPayout, name_meeting,
+    ClearingAdjustment, DecidedBooking, DecidedKind, EXCHANGE, SettledPayout, StatedPayout, keep_digits,
+    name_meeting,
 };
 use crate::rules::{
     CallEnd, Data, Funds, GivenSignature, Incoming, Next, Outgoing, RuleResult, Ruled, Rules, Text, Turn,
@@ -99,6 +100,7 @@ pub(crate) enum PayoutCall {
         meeting: Text,
         date: Date,
         until: Date,
+        digits: Text,
     },
 }
 
@@ -296,6 +298,7 @@ impl Rules for Payout {
                 ),
                 date: require(self.date, "date")?,
                 until: settled.until,
+                digits: keep_digits(&settled.number),
             },
             New | Expected | Missing | Unbooked | Converted | Failed | Matched | BookedByHand | GivenUp => {
                 return Ok(());

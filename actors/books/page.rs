@@ -170,7 +170,7 @@ impl TieOutFacts {
             "reserve" => return Ok(()),
             "" => ProviderLineKind::Payout,
             "charge" => ProviderLineKind::Charge,
-            "refund" | "chargeback" => ProviderLineKind::Refund,
+            "refund" => ProviderLineKind::Refund,
             "fee" => ProviderLineKind::Fee,
             _ => ProviderLineKind::Other,
         };

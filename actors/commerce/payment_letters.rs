@@ -107,11 +107,18 @@ pub(crate) struct StatedPayout {
 /// The further facts that a settlement file has of a payout.
 #[derive(Debug, Clone, Data)]
 pub(crate) struct SettledPayout {
+    /// The provider's name for it, which the bank's line may have in its text.
+    pub(crate) number: Text,
     /// The number of its lines.
     pub(crate) lines: i64,
     /// The last day on which the bank may get it.
     pub(crate) until: Date,
     pub(crate) converted: Option<Funds>,
+}
+
+/// Returns the digits of a text. A bank may break a reference anywhere, or drop its points.
+pub(crate) fn keep_digits(text: &str) -> Text {
+    text.chars().filter(char::is_ascii_digit).collect()
 }
 
 /// Returns the key of the record at which a provider's payouts of one amount meet the bank's lines.

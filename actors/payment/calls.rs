@@ -11,7 +11,7 @@ use super::PaymentStatus::{
 use super::names::hash_customer;
 use crate::commerce::{
     BankDebit, ClearingAdjustment, CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, PaymentToBook,
-    ReleaseRequest, StatedPayout, TakenDebit, UNKNOWN_PAYER, name_meeting, to_key,
+    ReleaseRequest, StatedPayout, TakenDebit, UNKNOWN_PAYER, keep_digits, name_meeting, to_key,
 };
 use crate::rules::{
     CallEnd, Data, Funds, Incoming, LetterReceipt, Outgoing, RuleResult, Text, Turn, require,
@@ -71,6 +71,7 @@ pub(crate) enum PaymentCall {
         #[data(receiver)]
         meeting: Text,
         date: Date,
+        digits: Text,
     },
     /// Begins the payout's record if there is none.
     TellPayout(Text, StatedPayout),
@@ -227,7 +228,7 @@ impl Payment {
 
     pub(super) fn build_meeting(&self) -> RuleResult<PaymentCall> {
         let meeting = name_meeting(require(self.settled_by.as_ref(), "settled_by")?, &self.amount);
-        Ok(PaymentCall::Meet { meeting, date: self.date })
+        Ok(PaymentCall::Meet { meeting, date: self.date, digits: keep_digits(&self.text) })
     }
 
     pub(super) fn build_payout_letter(&self) -> RuleResult<PaymentCall> {

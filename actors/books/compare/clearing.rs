@@ -90,9 +90,27 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         }
         sheet.add(with_balance(group, has_balance));
     }
+    links
+        .list_others()
+        .filter_map(|(place, entry)| build_move(links, place, entry))
+        .for_each(|group| sheet.add(group));
     if has_balance {
         compare_openings(links.inputs, sheet);
     }
+}
+
+/// Returns the group of an entry that only moves money between clearing accounts, which their sum does not show.
+fn build_move(links: &EntryLinks<'_>, place: usize, entry: &BookedEntry) -> Option<RecordGroup> {
+    let is_move = entry.lines.iter().all(|line| line.account == AccountKind::Clearing)
+        && entry.sum(AccountKind::Clearing).is_zero();
+    let moved =
+        entry.lines.iter().map(|line| line.amount.amount).max().filter(|most| is_move && !most.is_zero())?;
+    let mut group = RecordGroup::new(FindingSubject::Entry, RowKind::Charges);
+    group.records.push(RecordKey::Entry(place));
+    entry.lines.iter().for_each(|line| group.book_money(RowKind::Charges, entry.day, &line.amount));
+    (group.flaw, group.misapplied) = (Some(FindingCause::OtherAccount), moved);
+    group.excuse = links.find_other_business(place).map_or(GroupExcuse::None, GroupExcuse::OtherBusiness);
+    Some(group)
 }
 
 /// Returns the names under which the ERP's table may have the clearing account for a source's money; none if they are not known.
@@ -272,7 +290,9 @@ fn list_fee_groups(links: &EntryLinks<'_>, lines_of_entries: &HashMap<usize, usi
     {
         let (payout, month) = (payouts.get(&*line.payout).copied(), BookMonth::of(line.time.day));
         let due = payout.map_or(line.time, |payout| lines[payout].time).at.plus(plan.rules.in_transit);
-        let batches = [Some(FeeBatch::Line(place)), payout.map(FeeBatch::Line), Some(FeeBatch::Month(month))];
+        // A file's fees of a payout are booked with that, whatever else the month has.
+        let of_month = (payout.is_none() || line.filed_by.is_empty()).then_some(FeeBatch::Month(month));
+        let batches = [Some(FeeBatch::Line(place)), payout.map(FeeBatch::Line), of_month];
         let waiting = FeeBatch::Waiting(month, due <= period.began_at);
         let unbooked = payout.map_or(waiting, FeeBatch::Line);
         let batch =

@@ -340,6 +340,9 @@ pub(super) fn summarize(
             list_taxes(group, false),
             list_taxes(group, true)
         ),
+        FindingCause::OtherAccount if stated.is_empty() && group.main == RowKind::Charges => {
+            format!("{booked} moves money between clearing accounts")
+        }
         FindingCause::OtherAccount if group.main != RowKind::Orders => {
             format!("{booked} has {stated} on the clearing account of another provider")
         }

@@ -36,18 +36,19 @@ pub(super) async fn read_files(
         })
     };
     let (tables, others): (Vec<&PathBuf>, Vec<&PathBuf>) = paths.iter().partition(is_mapped);
-    let mut statements = Vec::new();
+    let (mut statements, mut settled) = (Vec::new(), Vec::new());
     for path in others {
         let upload = StatementUpload { content: read_file(path)?.into(), ..StatementUpload::default() };
         let (files, unread) = read_statement_files(&format, &upload, STATEMENT_BYTES_MAX);
         if let Some(first) = unread.lines.first() {
             return Err(refuse(path, &first.why).fix("`syncline statement import --preview` says more"));
         }
-        for line in files.iter().flat_map(|file| &file.settled) {
-            add_settled(plan, &line.to_value(), facts).map_err(|why| refuse(path, &why))?;
-        }
+        settled.extend(files.iter().flat_map(|file| &file.settled).map(statement::SettledLine::to_value));
         statements.extend(files.into_iter().flat_map(|file| file.statements));
     }
+    // Of a payout that several files have, the last counts, which must be the most complete.
+    settled.sort_by_key(|line| line.get("lines").and_then(Value::as_decimal));
+    settled.iter().try_for_each(|line| add_settled(plan, line, facts)).map_err(CliError::input)?;
     add_statements(plan, &statement::to_value(&statements), facts).map_err(CliError::input)?;
     let Some(first) = tables.first() else { return Ok(()) };
     let source = integration

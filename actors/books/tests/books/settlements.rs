@@ -66,3 +66,22 @@ fn a_payment_on_another_providers_account_is_found_with_or_without_a_file() {
         );
     }
 }
+
+#[test]
+fn an_entry_between_two_clearing_accounts_is_found() {
+    let mut company = build(11_900, 50, "mollie");
+    company.entries.push(entry("M-1", DAY, &[line("clearing", 1_546), line("clearing", -1_546)]));
+    assert_eq!(company.list_findings(), ["open other_account 15.46: M-1"]);
+}
+
+#[test]
+fn the_fee_of_a_payout_on_its_way_does_not_join_the_months_other_fees() {
+    let mut company =
+        Company { now: "2026-12-04T12:00:00Z", statement: Vec::new(), ..build(11_900, 50, "mollie") };
+    company.entries[2] = entry("F-1", PAID_OUT, &[line("fees", 200), line("clearing", -200)]);
+    company.settled.push(
+        json!({"id": "d", "provider": "paypal", "kind": "fee", "date": PAID_OUT, "amount": euros(-200)}),
+    );
+    let findings = crate::company::list_findings(&company.tie_out("2026-12"));
+    assert!(findings.len() == 2 && findings.iter().all(|one| one.starts_with("timing")), "{findings:?}");
+}

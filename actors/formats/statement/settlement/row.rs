@@ -30,6 +30,11 @@ pub(super) struct SettlementRows<'r> {
     repeats: HashMap<String, u32>,
 }
 
+/// Returns the part of an id that survives a spreadsheet, which keeps 15 digits of a number.
+fn cut_number(id: &str) -> &str {
+    if id.bytes().all(|byte| byte.is_ascii_digit()) { id.get(..15).unwrap_or(id) } else { id }
+}
+
 impl<'r> SettlementRows<'r> {
     pub(super) fn new(layout: &'r SettlementLayout, header: &'r Row) -> Self {
         let names: Vec<String> = name_columns(header).iter().map(|name| fold_word(name)).collect();
@@ -167,7 +172,8 @@ impl<'r> SettlementRows<'r> {
             self.days.read(self.get(row, Column::Date)).map_err(|why| self.refuse(row, Column::Date, why))?;
         let ids: Vec<&str> = self.list(row, Column::Id).map(|(_, cell)| cell).collect();
         // The day of a row depends on the time zone of its download.
-        let own = if ids.is_empty() { date.to_string() } else { ids.join(" ") };
+        let own =
+            if ids.is_empty() { date.to_string() } else { ids.iter().map(|id| cut_number(id)).collect() };
         let marks = format!("{:?} {own} {}", self.find_batch(row), net.normalize());
         let repeats = *self.repeats.entry(marks.clone()).and_modify(|count| *count += 1).or_default();
         Ok(Some(SettledLine {

@@ -155,6 +155,11 @@ fn equal_rows_are_two_lines_and_a_withdrawals_fee_is_one() {
     let twice = format!("{MOLLIE}{}\n", MOLLIE.lines().last().unwrap());
     let ids = list(&read(&twice), &["id"]);
     assert!(ids[2] != ids[3] && list(&read(MOLLIE), &["id"])[..3] == ids[..3], "{ids:?}");
+    let renumber =
+        |first, second| ADYEN.replace("KD3W8R2N5T7XQ401", first).replace("KD3W8R2N5T7XQ402", second);
+    let [whole, cut] =
+        [renumber("8815123456789012", "8815123456789013"), renumber("8815123456789010", "8815123456789010")];
+    assert_eq!(list(&read(&cut), &["id"]), list(&read(&whole), &["id"]));
     let instant = PAYPAL.replace("0.00,\"-1,000.00\"", "-10.00,\"-1,010.00\"");
     assert_eq!(list_amounts(&instant)[2..], ["payout -1000.00 EUR 0.00 2026-12-23", "fee -10.00 EUR 0.00"]);
 }

@@ -89,9 +89,12 @@ functions:
       others: "payouts.filter(one, one.key != new.key)"
     is: "others.filter(one, one.date > new.date) + [new] + others.filter(one, one.date <= new.date)"
 
+  # A text that has a payout's reference is for that one. One that has only its beginning, the merchant's number, is for another.
   list_met_payouts:
-    takes: {payouts: [met_payout], day: date}
+    takes: {payouts: [met_payout], line: met_line}
     returns: [text]
     let:
-      possible: "payouts.filter(one, may_arrive(one.date, one.until, day))"
-    is: "possible.map(one, one.date <= day, one.key) + possible.map(one, one.date > day, one.key)"
+      timely: "payouts.filter(one, may_arrive(one.date, one.until, line.date))"
+      named: "timely.filter(one, size(one.digits) >= 10 && line.digits.contains(one.digits))"
+      possible: "size(named) > 0 ? named : timely.filter(one, size(one.digits) < 10 || !line.digits.contains(one.digits.substring(0, 6)))"
+    is: "possible.map(one, one.date <= line.date, one.key) + possible.map(one, one.date > line.date, one.key)"

@@ -71,6 +71,7 @@ functions:
       provider: line.name
       fees: money(line.fee, line.net_currency)
       settled:
+        number: line.number
         lines: default(line.lines, 1)
         until: default(line.until, line.date)
         converted?: "has(line.converted) ? money(line.converted, line.net_currency) : null"

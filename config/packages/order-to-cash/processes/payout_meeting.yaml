@@ -10,18 +10,18 @@ initial: open
 outside_close: It books nothing.
 fields:
   payouts: [met_payout]        # the latest first
-  lines: [{id: text, date: date}]
-  told: [{id: text, date: date}]
+  lines: [met_line]
+  told: [met_line]
 
 messages:
-  meeting.paid: {is: event, starts: true, data: {date: date, until: date}}
-  meeting.received: {is: event, starts: true, data: {date: date}}
+  meeting.paid: {is: event, starts: true, data: {date: date, until: date, digits: text}}
+  meeting.received: {is: event, starts: true, data: {date: date, digits: text}}
 
 effects:
   tell:
     each: payout_meeting.told
     send: {to: {entity: item.id}, event: payment.payouts_met}
-    with: {payouts: "list_met_payouts(default(payout_meeting.payouts, []), item.date)"}
+    with: {payouts: "list_met_payouts(default(payout_meeting.payouts, []), item)"}
     failure: ignore
 
 states:
@@ -30,13 +30,13 @@ states:
     on:
       meeting.paid:
         set:
-          payouts: "add_met_payout(default(payout_meeting.payouts, []), {'key': message.sender.split('/')[1], 'date': data.date, 'until': data.until})"
+          payouts: "add_met_payout(default(payout_meeting.payouts, []), merge(data, {'key': message.sender.split('/')[1]}))"
           told: "default(payout_meeting.lines, []).filter(line, may_arrive(data.date, data.until, line.date))"
         call: [tell]
       meeting.received:
         set:
-          lines: "default(payout_meeting.lines, []) + [{'id': message.sender, 'date': data.date}]"
-          told: "[{'id': message.sender, 'date': data.date}]"
+          lines: "default(payout_meeting.lines, []) + [merge(data, {'id': message.sender})]"
+          told: "[merge(data, {'id': message.sender})]"
         call: [tell]
 
   closed: {end: completed, reopen: {meeting.paid: open, meeting.received: open}}

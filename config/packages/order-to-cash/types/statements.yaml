@@ -33,8 +33,9 @@ types:
     lines?: number
     until?: date
 
-  met_payout: {key: text, date: date, until: date}
-  settled_payout: {lines: number, until: date, converted?: money}
+  met_payout: {key: text, date: date, until: date, digits: text}
+  met_line: {id: text, date: date, digits: text}
+  settled_payout: {number: text, lines: number, until: date, converted?: money}
 
   # Money that has come in, or with a minus has gone back.
   received_payment:
