@@ -50,7 +50,7 @@ COLUMNS = {
     "customerSubsidiaryRelationship": "entity subsidiary",
     "nextTransactionLineLink": "previousdoc nextdoc linktype foreignamount",
 }
-ACCOUNT_TYPES = {"1": "Bank", "2": "Bank", "3": "Expense", "4": "AcctRec", "5": "Income", "6": "OthCurrLiab"}
+ACCOUNT_TYPES = {"1": "Bank", "2": "Bank", "3": "Expense", "4": "AcctRec", "5": "Income", "6": "OthCurrLiab", "7": "OthCurrAsset"}
 
 
 class Invalid(Exception):

@@ -52,7 +52,8 @@ def test_a_payment_after_a_write_off_takes_it_back_or_reaches_a_person(erp):
         order, total, invoice = sell(erp, site, False)
         command(site, invoice, "invoice.write_off", '{"reason": "Insolvent"}')
         assert changes.read_balances() == {}
-        site.import_transfer(f"L{next(NUMBERS)}", total, order["customer"]["name"], site.read_entity(invoice)["fields"]["number"])
+        number = site.read_entity(invoice)["fields"]["number"]
+        site.import_transfer(f"L{next(NUMBERS)}", total, order["customer"]["name"], f"Invoice {number}")
         site.wait_for_rest([])
         questions = [question["summary"] for question in site.list_questions()]
         if "debit_invoice" not in erp.optional:

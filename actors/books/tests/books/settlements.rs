@@ -83,5 +83,5 @@ fn the_fee_of_a_payout_on_its_way_does_not_join_the_months_other_fees() {
         json!({"id": "d", "provider": "paypal", "kind": "fee", "date": PAID_OUT, "amount": euros(-200)}),
     );
     let findings = crate::company::list_findings(&company.tie_out("2026-12"));
-    assert!(findings.len() == 2 && findings.iter().all(|one| one.starts_with("timing")), "{findings:?}");
+    assert!(findings.len() == 2 && findings.iter().all(|one| one.starts_with("on its way")), "{findings:?}");
 }

@@ -2,7 +2,7 @@
 # summary of each fact's day. An hour after that day it is posted: one invoice by country, tax rate and account, and a payment for each tender.
 
 process: summary
-version: 1
+version: 2
 title: Daily summary
 owner: {team: accounts-receivable, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}

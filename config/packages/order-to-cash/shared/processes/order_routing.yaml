@@ -3,7 +3,7 @@
 # A report has all that the shop knows, so while the order waits for a company, the newest one stands for those before it.
 
 process: order_routing
-version: 1
+version: 2
 title: Order routing
 owner: {team: order-management, escalate: "#order-desk"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
