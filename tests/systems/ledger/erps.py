@@ -444,8 +444,8 @@ class Odoo16(Odoo):
 class Tryton(Real):
     system, released, requests_max, program_class = "tryton", "order-to-cash+vendure+tryton", 23, tryton.Erp
     accounts = {"1.2.1": "receivables", "4.1.1": "sales", "4.1.2": "sales", "2.2.3": "tax"}
-    accounts |= {"1.1.1": "bank", "1.1.3": "clearing", "5.2.2": "fees", "1.2.2": "disputes"}
-    disputes = "1.2.2"
+    accounts |= {"1.1.1": "bank", "1.1.3": "clearing", "5.2.2": "fees", "1.1.4": "disputes"}
+    disputes = "1.1.4"
     headers = {}
 
     def start(self):
