@@ -2,7 +2,7 @@
 //!
 //! A provider's own figure replaces the shop's. Where no provider is read, the shop's word counts for charges and refunds.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
@@ -283,6 +283,7 @@ fn list_fee_groups(links: &EntryLinks<'_>, lines_of_entries: &HashMap<usize, usi
             group.excuse = GroupExcuse::Transit;
         }
     }
+    let booked: HashSet<usize> = lines_of_entries.values().copied().collect();
     let payouts = lines.iter().enumerate().filter(|(_, line)| line.kind == ProviderLineKind::Payout);
     let payouts: HashMap<&str, usize> = payouts.map(|(place, line)| (&*line.origin.id, place)).collect();
     for (place, line, fee) in
@@ -290,8 +291,9 @@ fn list_fee_groups(links: &EntryLinks<'_>, lines_of_entries: &HashMap<usize, usi
     {
         let (payout, month) = (payouts.get(&*line.payout).copied(), BookMonth::of(line.time.day));
         let due = payout.map_or(line.time, |payout| lines[payout].time).at.plus(plan.rules.in_transit);
-        // A file's fees of a payout are booked with that, whatever else the month has.
-        let of_month = (payout.is_none() || line.filed_by.is_empty()).then_some(FeeBatch::Month(month));
+        // The month's other fees must not make those of a payout due that is still on its way.
+        let is_waiting = !line.filed_by.is_empty() && payout.is_some_and(|payout| !booked.contains(&payout));
+        let of_month = (!is_waiting).then_some(FeeBatch::Month(month));
         let batches = [Some(FeeBatch::Line(place)), payout.map(FeeBatch::Line), of_month];
         let waiting = FeeBatch::Waiting(month, due <= period.began_at);
         let unbooked = payout.map_or(waiting, FeeBatch::Line);

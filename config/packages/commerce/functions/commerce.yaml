@@ -106,8 +106,8 @@ functions:
     returns?: text
     let:
       own: "table('providers').filter(row, name.lower().startsWith(row.name.lower()))"
-      usual: "[['paypal', 'paypal|^ppcp'], ['mollie', 'mollie'], ['adyen', 'adyen']].filter(one, name.lower().matches(one[1]))"
-    is: "coalesce(own[0].provider, usual[0][0], null)"
+      usual: "name.startsWith('ppcp') ? ['paypal'] : ['paypal', 'mollie', 'adyen'].filter(one, name.lower().contains(one))"
+    is: "size(own) > 0 ? own[0].provider : size(usual) > 0 ? usual[0] : null"
     examples:
       - {name: mollie_wc_gateway_ideal, is: mollie}
       - {name: Stichting Mollie Payments, is: mollie}

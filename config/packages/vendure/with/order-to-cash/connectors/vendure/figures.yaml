@@ -20,8 +20,10 @@ operations:
       known:
         expect:
           - {that: "size(steps.unknown) == 0", else: "'tables/vendure_payment_methods.csv needs a row for ' + steps.unknown.join(' and ')"}
+      # Each order has an expression's whole budget.
+      sales: {each: steps.orders, result: vendure_stated_sale(item)}
     result:
-      sales: "steps.orders.map(order, vendure_stated_sale(order))"
+      sales: steps.sales
       limits: >-
         has(input.cursor) ? [] : ['Vendure is read from ' + input.from + ' on, so the refund of an older order shows as a credit note without a source.']
       next: "size(steps.orders) == 100 ? default(input.cursor, 0) + 100 : null"

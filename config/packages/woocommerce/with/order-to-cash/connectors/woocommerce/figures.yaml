@@ -74,8 +74,12 @@ operations:
             else: "'the shop did not list all refunds that its orders name: run the tie-out again'"
         result: result.refunds
       refunds: {result: "index_by(flatten(steps.batches), 'parent_id')"}
+      # Each order has an expression's whole budget.
+      sales:
+        each: steps.orders
+        result: "woocommerce_stated_sale(item, default(steps.refunds[string(item.id)], []), steps.place.decimals)"
     result:
-      sales: "steps.orders.map(order, woocommerce_stated_sale(order, default(steps.refunds[string(order.id)], []), steps.place.decimals))"
+      sales: steps.sales
       limits: "steps.place.offset == 0 ? woocommerce_figures_limits() : []"
       next: >-
         !steps.page.more ? null : {'offset': steps.place.offset + 95, 'decimals': steps.place.decimals,
