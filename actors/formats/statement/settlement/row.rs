@@ -30,9 +30,10 @@ pub(super) struct SettlementRows<'r> {
     repeats: HashMap<String, u32>,
 }
 
-/// Returns the part of an id that survives a spreadsheet, which keeps 15 digits of a number.
+/// Returns the part of an id that survives a spreadsheet, which keeps 15 digits of a number, and may add `.0`.
 fn cut_number(id: &str) -> &str {
-    if id.bytes().all(|byte| byte.is_ascii_digit()) { id.get(..15).unwrap_or(id) } else { id }
+    let number = id.strip_suffix(".0").unwrap_or(id);
+    if number.bytes().all(|byte| byte.is_ascii_digit()) { number.get(..15).unwrap_or(number) } else { id }
 }
 
 impl<'r> SettlementRows<'r> {
@@ -75,7 +76,7 @@ impl<'r> SettlementRows<'r> {
     pub(super) fn find_batch(&self, row: &Row) -> SettlementBatch {
         let [account, name, currency] =
             [Column::Account, Column::Payout, Column::NetCurrency].map(|role| self.get(row, role));
-        (account.to_owned(), name.to_owned(), currency.to_uppercase())
+        (account.to_owned(), cut_number(name).to_owned(), currency.to_uppercase())
     }
 
     /// Returns true for a row of sums or remarks, which has no day and none of the layout's types.

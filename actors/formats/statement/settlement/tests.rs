@@ -89,6 +89,7 @@ fn a_file_as_people_save_it_gives_the_same_lines() {
             format!("Report of December\n\n{}\n{rows}Total,1.00\n", header.to_uppercase()).into_bytes(),
             format!("{header}\n{}", reversed.join("\n")).into_bytes(),
             sample.replace(".50", ".5").replace(",-20.00", ",-20").into_bytes(),
+            sample.replace(",17\n", ",17.0\n").into_bytes(),
             sample.chars().map(|letter| u8::try_from(letter).unwrap()).collect(),
             utf16,
         ] {
