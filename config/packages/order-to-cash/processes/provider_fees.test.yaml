@@ -1,4 +1,5 @@
 process: provider_fees
+roles: {receivables: true}
 answers: {book: {id: "7"}}
 
 cases:
