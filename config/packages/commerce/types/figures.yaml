@@ -14,6 +14,7 @@ types:
     next?: any                         # absent on the last page
     limits?: [text]                    # what this system cannot show, in whole sentences
     sales?: [stated_sale]              # of a shop or CRM: at least the orders placed or won since `from`
+    service_periods?: [service_period] # of a billing system: all that end on or after `from`, however old their invoices are
     provider_lines?: [provider_line]   # of a payment provider: all since `from`, also after `until`
     balances?: [money]                 # what the provider holds now, also what is not available yet
     entries?: [ledger_entry]           # of an ERP: all from `from` to `until` that touch an account other than `other`
@@ -24,6 +25,8 @@ types:
     clearing_before?: [money]          # the clearing account's balance before `from`; empty for zero
     stock_moves?: [stock_move]         # to and from customers; an ERP without stock never has this member
     services?: [text]                  # the SKUs of which the ERP keeps no stock
+    deferrals?: [ledger_deferral]      # all from `from` to `until`; none is among `entries`. Only an ERP that defers for us has this member
+    deferred_since?: date              # an older invoice need not be deferred
 
   stated_party: {name?: text, email?: text}
   stated_tax: {rate?: number, tax: money}
@@ -36,6 +39,7 @@ types:
     country?: text                     # whose tax the system has charged, or else where the goods go
     placed_at: text
     shipped_at?: text                  # once nothing is left to ship; for a CRM, when it was won
+    trashed?: bool                     # it is in the shop's trash, so it needs no invoice
     cancelled_at?: text                # what `credits` leave of the total is then credited
     total: money                       # before all credits
     untaxed?: bool                     # the total lacks tax, which the ERP adds
@@ -85,6 +89,7 @@ types:
     customer?: stated_party
     corrects?: text                    # the id of the entry that it credits or reverses
     kept_for?: [text]                  # the providers whose own clearing account it is on
+    misplaced?: [misplaced_revenue]
     turnover?: number                  # its debits plus its credits on customers' accounts, in the company's currency
     lines: [ledger_line]
 
@@ -94,6 +99,17 @@ types:
     tax?: ledger_tax                   # of a line of tax, and if it is known, of a line of revenue
     settles?: text                     # of a receivable: the id of the invoice or credit note that it is applied to
     group?: text                       # or the id that it shares with the lines that it is reconciled with
+
+  # Revenue of a document that is on another account than the ERP's own settings and our tables give it. Accounts have their names for people.
+  misplaced_revenue: {amount: money, account: text, instead_of: text}
+
+  # A line of an invoice, or with a minus of a credit note, whose service has these days. `id` is the key of its invoice's order, or of
+  # the credit note if that leaves the invoice as it is. `of` is the net amount of the line that is credited.
+  service_period: {id: text, number: text, link?: text, day: date, net: money, of?: money, from: date, until: date}
+
+  # An entry on the account for deferred revenue; `amount` is positive for a credit. `references` are those of the document that it
+  # defers, and then those of the invoice that this credits.
+  ledger_deferral: {id: text, number: text, link?: text, day: date, references: [text], amount: money}
 
   # `countries` are those for which this tax is the right one, its own first; empty if that is not known.
   ledger_tax: {name: text, rate?: number, countries: [text]}

@@ -12,7 +12,7 @@
 
 role: receivables
 
-leaves: [reference, wanted.kind, id, number, numbers, endings, customer_id, invoice_id, sales_order_id, credit_note_id, hint, booking, cursor, currency, country, account,
+leaves: [reference, payment, wanted.kind, id, number, numbers, endings, customer_id, invoice_id, sales_order_id, credit_note_id, hint, booking, cursor, currency, country, account,
          provider, purpose, sku, liability, terms, url]
 
 operations:
@@ -79,6 +79,13 @@ operations:
   reverse_payment:
     optional: true
     input: {reference: text, invoice_id: text, date: date, amount: money}
+    returns: {id: text}
+
+  # Books that the bank has taken back, on `date`, what `book_payment` has booked for an invoice under the reference `payment`. The
+  # invoice is open again. Both bookings stay on the bank account, and settle each other. Without it, a person does that in the ERP.
+  book_return:
+    optional: true
+    input: {reference: text, payment: text, invoice_id: text, customer_id: text, date: date, amount: money}
     returns: {id: text}
 
   # Posts a credit note of `parts`, which add up to `total`, and sets `apply` of it against the invoice. The customer is owed the rest.

@@ -18,6 +18,12 @@ operations:
     input: {id: text, goods: [{sku: text, quantity: number}]}
     returns: {}
 
+  # Gives its deliveries that have not left the addresses of `order`, which were corrected after its invoice.
+  correct_address:
+    optional: true
+    input: {id: text, customer_id: text, order: order}
+    returns: {}
+
   # Takes goods out of stock, until `goods` have left of these SKUs in all. Without it, a paid order is delivered with its last shipment.
   deliver_goods:
     optional: true
