@@ -134,6 +134,12 @@ operations:
     input: {reference: text, date: date, amount: money, account: text, provider?: text}
     returns: {id: text}
 
+  # Returns the connector's title and what it declares in the role `ledger`, which gives it this operation. It makes no request.
+  describe_ledger:
+    optional: true
+    input: {}
+    returns: {title: text, declares: [text]}
+
   # Shows a link for paying on the invoice.
   add_pay_link:
     optional: true
