@@ -55,6 +55,13 @@ hooks:
 
 changes:
   - version: 3
+    note: A delivery or a return of an earlier day keeps that day when Odoo's answer is lost. Before, it got the day on which it was booked.
+  - version: 3
+    note: >-
+      A customer who has moved is invoiced at the order's address, and a corrected address reaches open deliveries. Sales orders are no longer
+      left to invoice after a credit note, an exchange or a return. It books returned transfers, and the tie-out names revenue on a wrong
+      account. With subscriptions, `connectors check` asks for `gift_card_account`.
+  - version: 3
     note: >-
       The rows `disputes_account` and `exchange_account` of its table name the accounts for open chargebacks and for exchange differences. It
       takes a write-off back with a further invoice.

@@ -7,21 +7,29 @@ import datetime
 import itertools
 import os
 import sys
+import time
+import urllib.request
+import xmlrpc.client
 from collections import defaultdict
 from decimal import Decimal
 from pathlib import Path
 
 import pytest
 
+from tests.kit.node import OPENER
+from tests.systems.company import overlay, set_key
+
 from .common import find_ports, make_debtor_key
 from .odoo import Erp, Erp16
+from .proxy import OWN_HEADERS
 from .staff import OdooStaff
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "described"))
-from kit import Integration, Refused, money  # noqa: E402
+from kit import Answer, Integration, Node, Refused, Server, money  # noqa: E402
 
 HOME = Path(os.environ.get("SYSTEMS_DIR", Path(__file__).parents[3] / "target/systems")) / "odoo"
 TODAY = datetime.datetime.now(datetime.UTC).date().isoformat()
+YESTERDAY = str(datetime.date.fromisoformat(TODAY) - datetime.timedelta(1))
 NUMBERS = itertools.count(1)
 
 
@@ -73,12 +81,13 @@ class Books:
     def count_stock(self, sku):
         return self.erp.search("product.product", [["default_code", "=", sku]], "qty_available")[0]["qty_available"]
 
-    def read_figures(self, first="2020-01-01"):
+    def read_figures(self, first="2020-01-01", **more):
         """Returns the lists of all pages."""
         figures, cursor = defaultdict(list), {}
         while True:
-            page = self.call("read_figures", **{"from": first}, until=TODAY, zone="UTC", **cursor)
+            page = self.call("read_figures", **{"from": first}, until=TODAY, zone="UTC", **cursor, **more)
             cursor = {"cursor": page.pop("next", None)}
+            page.pop("turnover", None)
             for name, records in page.items():
                 figures[name] += records
             if cursor["cursor"] is None:
@@ -401,6 +410,35 @@ def test_goods_leave_and_return_once_even_if_too_few_are_in_stock(books, route):
         books.erp.call("stock.warehouse", "write", [warehouse], {"delivery_steps": "ship_only"})
 
 
+def test_goods_keep_their_day_when_the_answer_to_their_validation_is_lost(books, tmp_path):
+    def forward(request):
+        headers = {name: value for name, value in request.headers.items() if name not in OWN_HEADERS}
+        with OPENER.open(urllib.request.Request(books.erp.url + request.target, request.body, headers)) as answer:
+            body = answer.read()
+        return Server.CUT if b"button_validate" in request.target.encode() + request.body else Answer(200, body)
+
+    days = [str(datetime.date.fromisoformat(TODAY) - datetime.timedelta(ago)) for ago in (3, 2, 1)]
+    customer = {"name": "Anna Berger", "email": "anna@example.com"}
+    order, mug = make_order(("MUG", 2, "20.00", "3.80", 19), date=days[0], customer=customer), {"sku": "MUG", "quantity": 1}
+    report = {"order": order, "changed_at": f"{TODAY}T00:00:00Z", "shipped": True, "shipped_on": {"date": days[1]}}
+    report["payments"] = [{"id": f"card-{order['number']}", "date": days[0], "amount": order["total"]}]
+    report["shipments"] = [{"date": day, "goods": [mug]} for day in days[:2]]
+    report["withdrawn"] = [mug | {"fate": "returned", "date": days[2]}]
+    transfers = [["sale_id.origin", "=", f"shop-{order['number']}"], ["state", "=", "done"]]
+    with Server(forward) as proxy:
+        integration = Integration(tmp_path / "it", books.erp.system, env=books.erp.environment(proxy.url))
+        set_key(integration.folder, "since", "2020-01-01")
+        set_key(integration.folder, "tie_out", {"at": "never"})
+        overlay(integration.folder, "sources", "erp", poll={"every": "1h", "start": f"{TODAY}T23:59:00Z"})
+        with Node(integration) as node:
+            node.send(f"order/shop-{order['number']}", "order.reported", report)
+            node.wait_until(
+                lambda: [row["date_done"][:10] for row in books.erp.search("stock.picking", transfers, "date_done")] == days,
+                "two deliveries and a return on their days",
+                180,
+            )
+
+
 def test_a_cancelled_order_keeps_its_invoice_and_is_not_delivered(books):
     order = make_order(("MUG", 1, "10.00", "1.90", 19), date="2026-01-02")
     sale = books.book(order)
@@ -561,6 +599,289 @@ def test_the_figures_follow_an_order_through_the_ledger(books, currency):
     assert money(books.erp.read_books()["clearing"][currency], currency) in later["clearing_before"]
     still_open = [(one["id"], one["open"]) for one in later["open_items"] if int(one["id"]) >= int(invoice["id"])]
     assert still_open == [(unpaid["id"], unpaid["total"])]
+
+
+def receive(books, currency="EUR"):
+    """Returns an invoice that a transfer has paid yesterday, and the input of `book_return` for that transfer."""
+    invoice = books.invoice(make_order(("MUG", 1, "100.00", "19.00", 19), currency=currency))
+    same = {"customer_id": books.customer, "invoice_id": invoice["id"], "amount": invoice["total"]}
+    books.call("book_payment", reference=(payment := make_reference()), account="bank", date=YESTERDAY, **same)
+    return invoice, same | {"reference": make_reference(), "payment": payment, "date": TODAY}
+
+
+@pytest.mark.parametrize("currency", ["EUR", "USD"])
+def test_a_returned_transfer_settles_its_receipt_and_opens_the_invoice(books, currency):
+    invoice, returned = receive(books, currency)
+    [dollar] = books.erp.search("res.currency", [["name", "=", "USD"]], "id")
+    rate = books.erp.call("res.currency.rate", "create", {"currency_id": dollar["id"], "name": TODAY, "rate": 1.1})
+    # The return follows its receipt, and not the table.
+    books.integration.edit("tables/odoo.csv", "BNK1", "WAL")
+    try:
+        books.call_twice("book_return", **returned)
+    finally:
+        books.integration.edit("tables/odoo.csv", "WAL", "BNK1")
+        books.erp.call("res.currency.rate", "unlink", [rate])
+    assert books.read_open(invoice) == 119
+    entries = books.read_figures(YESTERDAY)["entries"]
+    [came], [went] = ([one for one in entries if returned[name] in one["references"]] for name in ("payment", "reference"))
+    assert (came["day"], list_lines(came)) == (YESTERDAY, [("bank", 119, ""), ("receivable", -119, "")])
+    assert (went["day"], list_lines(went)) == (TODAY, [("bank", -119, ""), ("receivable", 119, "")])
+    assert (went["kind"], went.get("corrects"), went["journal"]) == ("other", None, came["journal"])
+    [group], [same] = ([line["group"] for line in one["lines"] if line["account"] == "receivable"] for one in (came, went))
+    assert group == same
+    books.post("book_payment", invoice_id=invoice["id"], account="bank", amount=invoice["total"])
+    books.call("book_return", **returned)
+    assert books.read_open(invoice) == 0
+
+
+def test_a_transfer_that_a_clerk_has_matched_otherwise_is_not_returned(books):
+    (_, returned), other = receive(books), books.invoice(make_order(("MUG", 1, "100.00", "19.00", 19)))
+    for change, reason in [({"payment": "NONE"}, "no posted payment NONE"), ({"amount": money("5.00")}, "not 5.00 EUR")]:
+        with pytest.raises(Refused, match=reason):
+            books.call("book_return", **returned | change)
+    domain = ["|", ["payment_id.payment_reference", "=", returned["payment"]], ["move_id", "=", int(other["id"])]]
+    items = books.erp.call("account.move.line", "search", [*domain, ["account_type", "=", "asset_receivable"]])
+    for method in ("remove_move_reconcile", "reconcile"):
+        books.erp.call("account.move.line", method, items)
+    with pytest.raises(Refused, match=f"somebody has matched the payment .* with {other['number']}"):
+        books.call("book_return", **returned)
+    assert not books.erp.search("account.payment", [["payment_reference", "=", returned["reference"]]], "id")
+    assert books.read_open(other) == 0
+
+
+def find_id(books, model, **fields):
+    [row] = books.erp.search(model, [[name, "=", value] for name, value in fields.items()], "id")
+    return row["id"]
+
+
+def write_by_hand(books, *lines, **head):
+    """Posts a clerk's invoice of 10.00 for each line, which is a SKU or None, and the code of an account or None."""
+    values = [
+        {"name": "By hand", "price_unit": 10}
+        | ({"product_id": find_id(books, "product.product", default_code=sku)} if sku else {})
+        | ({"account_id": find_id(books, "account.account", code=code)} if code else {})
+        for sku, code in lines
+    ]
+    head |= {"move_type": "out_invoice", "partner_id": int(books.customer), "invoice_line_ids": [[0, 0, one] for one in values]}
+    move = books.erp.call("account.move", "create", head)
+    books.erp.call("account.move", "action_post", [move])
+    return {"id": str(move)}
+
+
+def rebook(books, document, code=None):
+    """Resets a document to a draft and posts it again, as a clerk. With `code`, its lines get that account."""
+    move = int(document["id"])
+    books.erp.call("account.move", "button_draft", [move])
+    lines = books.erp.call("account.move.line", "search", [["move_id", "=", move], ["display_type", "=", "product"]])
+    values = {"account_id": find_id(books, "account.account", code=code)} if code else {"name": "Renamed"}
+    books.erp.call("account.move.line", "write", lines, values)
+    books.erp.call("account.move", "action_post", [move])
+
+
+def read_misplaced(books, *documents):
+    """Returns the amounts and the codes of both accounts, for each document."""
+    entries = {one["id"]: one.get("misplaced") or [] for one in books.read_figures(TODAY)["entries"]}
+    return [
+        [(one["amount"]["amount"], one["account"][:4], one["instead_of"][:4]) for one in entries[document["id"]]]
+        for document in documents
+    ]
+
+
+def correct(books, operation, invoice, **more):
+    parts = [{"tax_rate": 19, "net": money("10.00"), "tax": money("1.90")}]
+    return books.post(operation, invoice_id=invoice["id"], reason="Agreed", parts=parts, total=money("11.90"), **more)
+
+
+def test_right_books_have_no_misplaced_revenue(books):
+    rows = [("MUG", 2, "100.00", "19.00", 19), ("BOOK", 1, "10.00", "0.70", 7), (None, 1, "5.00", "0.95", 19)]
+    invoice, untaxed = books.invoice(make_order(*rows)), books.invoice(make_order(("BOOK", 1, "10.00")))
+    export = books.invoice(make_order(("MUG", 1, "10.00", "0.00", 0), ship_to={"country": "CH"}))
+    goods = [{"sku": "MUG", "quantity": 1, "net": money("10.00")}]
+    ours = [invoice, untaxed, export, correct(books, "credit_invoice", invoice, apply=money("0.00"), goods=goods)]
+    books.integration.edit("tables/odoo.csv", "write_off_account,,", "write_off_account,8200,")
+    try:
+        ours.append(correct(books, "credit_invoice", invoice, apply=money("0.00"), purpose="write_off"))
+        ours += [correct(books, "debit_invoice", invoice, purpose="write_off"), correct(books, "debit_invoice", invoice)]
+        summary = make_order(*rows)
+        summary["lines"] = [line | {"country": "DE", "sku": None} for line in summary["lines"]]
+        ours += [books.invoice(summary), books.post("issue_credit_note", order=summary)]
+        for document in ours:
+            rebook(books, document)
+        hook = {"line_values": {"account_id": str(find_id(books, "account.account", code="8200"))}}
+        with books.integration.adapt("odoo", **{"is": books.erp.system}, hooks=hook):
+            hooked = books.invoice(make_order(rows[0]))
+        ours += [hooked, correct(books, "credit_invoice", hooked, apply=money("0.00"), goods=goods)]
+        pair = {name: find_id(books, "account.account", code=code) for name, code in [("src", "8400"), ("dest", "8125")]}
+        mapped = {"name": make_reference(), "account_ids": [[0, 0, {f"account_{name}_id": id for name, id in pair.items()}]]}
+        abroad = write_by_hand(
+            books, ("MUG", None), fiscal_position_id=books.erp.call("account.fiscal.position", "create", mapped)
+        )
+        assert "8125" in books.read_items(abroad["id"])
+        by_hand = write_by_hand(books, ("MUG", None), ("BOOK", None), ("COURSE", None), (None, "8200"), (None, None))
+        documents = [*ours, abroad, by_hand]
+        assert read_misplaced(books, *documents) == [[]] * len(documents)
+    finally:
+        books.integration.edit("tables/odoo.csv", "write_off_account,8200,", "write_off_account,,")
+
+
+def test_revenue_that_a_clerk_has_moved_is_misplaced(books):
+    invoice, credited = (books.invoice(make_order(("MUG", 3, "100.00", "19.00", 19))) for _ in range(2))
+    export = books.invoice(make_order(("MUG", 1, "10.00", "0.00", 0), ship_to={"country": "CH"}))
+    note, recovery = (
+        correct(books, "credit_invoice", credited, apply=money("0.00")),
+        correct(books, "debit_invoice", credited),
+    )
+    for document, code in [(invoice, "8120"), (export, "8400"), (note, "8200"), (recovery, "8200")]:
+        rebook(books, document, code)
+    by_hand = write_by_hand(books, ("BOOK", "8400"), ("MUG", None))
+    assert read_misplaced(books, invoice, export, note, recovery, by_hand) == [
+        [(100, "8120", "8400")],
+        [(10, "8400", "8120")],
+        [(-10, "8200", "8400")],
+        [(10, "8200", "8400")],
+        [(10, "8400", "8300")],
+    ]
+    # A credit note follows its invoice to the wrong account, and stays there when the invoice is corrected.
+    follower = correct(books, "credit_invoice", invoice, apply=money("0.00"))
+    rebook(books, invoice, "8400")
+    assert read_misplaced(books, invoice, follower) == [[], [(-10, "8120", "8400")]]
+    sides = [("8400", 7), ("8120", -7)]
+    lines = [{"account_id": find_id(books, "account.account", code=code), "balance": n, "tax_ids": []} for code, n in sides]
+    move = books.erp.call("account.move", "create", {"line_ids": [[0, 0, line] for line in lines]})
+    books.erp.call("account.move", "action_post", [move])
+    [entry] = (one for one in books.read_figures(TODAY)["entries"] if one["id"] == str(move))
+    assert list_lines(entry) == [("revenue", -7, ""), ("revenue", 7, "")]
+
+
+def test_a_new_account_of_a_product_is_read_again_and_leaves_older_invoices_right(books):
+    sku = make_reference()
+    books.erp.add_products([{"sku": sku, "name": "Lesson", "stock": None, "tax_rate": 19}])
+    older, ahead = write_by_hand(books, (sku, None)), write_by_hand(books, (sku, "8200"))
+    assert read_misplaced(books, older, ahead) == [[], [(10, "8200", "8400")]]
+    # Odoo's times have whole seconds.
+    time.sleep(1.1)
+    since = datetime.datetime.now(datetime.UTC).isoformat()
+    assert {older["id"], ahead["id"]} <= {*books.read_figures(TODAY, since=since)["unchanged"]}
+    account = {"property_account_income_id": find_id(books, "account.account", code="8200")}
+    books.erp.call("product.product", "write", [find_id(books, "product.product", default_code=sku)], account)
+    entries = books.read_figures(TODAY, since=since)["entries"]
+    assert [(one["id"], one.get("misplaced")) for one in entries] == [(older["id"], None), (ahead["id"], None)]
+
+
+def make_address(street):
+    return {"street": street, "city": "Hamburg", "postal_code": "20457", "country": "DE"}
+
+
+def read_streets(books, model, domain, field):
+    contacts = [row[field][0] for row in books.erp.search(model, domain, field)]
+    return [books.erp.search("res.partner", [["id", "=", id]], "street")[0]["street"] for id in contacts]
+
+
+@pytest.mark.parametrize("is_sold", [True, False])
+def test_a_customer_who_has_moved_is_invoiced_at_the_new_address_and_stays_as_they_are(books, is_sold):
+    buyer = {"name": f"Mover {make_reference()}", "email": f"{make_reference()}@example.com".lower()}
+    customer = books.ensure_customer(**buyer, address=make_address("1 Old Road"))
+    contacts = [["id", "child_of", int(customer)]]
+
+    def sell(street):
+        order = make_order(("MUG", 1, "10.00", "1.90", 19), customer=buyer | {"address": make_address(street)})
+        same = {"reference": order["number"], "customer_id": customer, "order": order}
+        sale = {"sales_order_id": books.call_twice("book_order", **same)["id"]} if is_sold else {}
+        invoice = books.call_twice("issue_invoice", date=TODAY, **same, **sale)
+        streets = read_streets(books, "account.move", [["id", "=", int(invoice["id"])]], "partner_id")
+        streets += read_streets(books, "stock.picking", [["sale_id.origin", "=", order["number"]]], "partner_id")
+        assert (invoice["customer_id"], invoice["customer"]) == (customer, buyer["name"])
+        return invoice, set(streets)
+
+    invoice, streets = sell("2 New Road")
+    assert (streets, sell("2 new road")[1], sell("1 Old Road")[1]) == ({"2 New Road"}, {"2 New Road"}, {"1 Old Road"})
+    assert [[*row.values()][1:] for row in books.erp.search("res.partner", contacts, "name", "email", "type", "street")] == [
+        [*buyer.values(), "contact", "1 Old Road"],
+        [*buyer.values(), "invoice", "2 New Road"],
+    ]
+    assert books.ensure_customer(**buyer, address=make_address("2 New Road")) == customer
+    same = {"customer_id": customer, "date": TODAY, "invoice_id": invoice["id"]}
+    books.call_twice("book_payment", reference=make_reference(), account="bank", amount=invoice["total"], **same)
+    whole = {"parts": invoice["parts"], "total": invoice["total"], "apply": money("0.00"), "reason": "Back"}
+    note = books.call_twice("credit_invoice", reference=make_reference(), **whole, **same)
+    assert read_streets(books, "account.move", [["id", "=", int(note["id"])]], "partner_id") == ["2 New Road"]
+    refund = {"credit_note_id": note["id"], "account": "bank", "amount": note["total"]}
+    books.call_twice("book_refund", reference=make_reference(), customer_id=customer, date=TODAY, **refund)
+    owed = books.erp.search("account.move.line", [["partner_id", "child_of", int(customer)]], "partner_id")
+    assert {row["partner_id"][0] for row in owed} == {int(customer)}
+    assert [one["customer"] for one in books.read_figures(TODAY)["entries"][-6:]] == [buyer] * 6
+
+
+def test_a_corrected_address_reaches_only_the_deliveries_that_have_not_left(books):
+    order = make_order(("MUG", 3, "30.00", "5.70", 19), ship_to=make_address("3 Wrong Road"))
+    sale = books.book(order)
+    books.call("deliver_goods", id=sale, date=TODAY, goods=[{"sku": "MUG", "quantity": 1}])
+    position = books.erp.call("account.fiscal.position", "create", {"name": make_reference()})
+    books.erp.call("sale.order", "write", [int(sale)], {"fiscal_position_id": position, "locked": True})
+    corrected = order | {"ship_to": make_address("4 Right Road")}
+    books.call_twice("correct_address", id=sale, customer_id=books.customer, order=corrected)
+    books.call("deliver_goods", id=sale, date=TODAY, goods=[{"sku": "MUG", "quantity": 2}])
+    transfers = [["sale_id", "=", int(sale)]]
+    assert read_streets(books, "stock.picking", transfers, "partner_id") == ["3 Wrong Road", "4 Right Road", "4 Right Road"]
+    own = [["id", "=", int(sale)], ["fiscal_position_id", "=", position]]
+    assert read_streets(books, "sale.order", own, "partner_shipping_id") == ["4 Right Road"]
+    assert not books.erp.search("stock.picking", [*transfers, ["activity_ids", "!=", False]], "id")
+
+
+@pytest.mark.parametrize("policy", ["order", "delivery"])
+@pytest.mark.parametrize("story", ["reduce deliver", "credit reduce deliver", "deliver credit return", "deliver return credit"])
+def test_an_invoiced_sales_order_offers_nothing_to_invoice(books, policy, story):
+    """An exchange before shipping only reduces the order, since the next invoice sets the goods off."""
+    sku = make_reference()
+    books.erp.add_products([{"sku": sku, "name": "Shirt", "stock": 9, "tax_rate": 19}])
+    books.erp.call("product.product", "write", [find_id(books, "product.product", default_code=sku)], {"invoice_policy": policy})
+    order = make_order((sku, 3, "30.00", "5.70", 19))
+    sale = books.book(order)
+    invoice, one = books.invoice(order, sales_order_id=sale), {"sku": sku, "quantity": 1}
+    steps = {
+        "reduce": lambda: books.call_twice("reduce_order", id=sale, goods=[one | {"quantity": 2}]),
+        "deliver": lambda: books.call_twice("deliver_order", id=sale, reference=order["number"], date=TODAY),
+        "return": lambda: books.call_twice("return_goods", id=sale, reference=order["number"], date=TODAY, goods=[one]),
+        "credit": lambda: correct(books, "credit_invoice", invoice, apply=money("11.90"), goods=[one | {"net": money("10.00")}]),
+    }
+    for step in [None, *story.split()]:
+        steps.get(step, list)()
+        assert not books.erp.search("sale.order", [["id", "=", int(sale)], ["invoice_status", "=", "to invoice"]], "id"), step
+    form = books.erp.call("sale.advance.payment.inv", "create", {"sale_order_ids": [int(sale)]})
+    with pytest.raises(xmlrpc.client.Fault, match="No items are available to invoice"):
+        books.erp.call("sale.advance.payment.inv", "create_invoices", [form])
+
+
+def test_goods_that_no_invoice_has_had_stay_to_invoice(books):
+    order = make_order(("MUG", 3, "30.00", "5.70", 19))
+    sale = books.book(order)
+    invoice = books.invoice(make_order(("MUG", 2, "20.00", "3.80", 19)), sales_order_id=sale, is_part=True)
+    correct(books, "credit_invoice", invoice, apply=money("0.00"), goods=[{"sku": "MUG", "quantity": 1, "net": money("10.00")}])
+    books.call("deliver_order", id=sale, reference=order["number"], date=TODAY)
+    assert books.erp.search("sale.order", [["id", "=", int(sale)]], "invoice_status")[0]["invoice_status"] == "to invoice"
+
+
+def test_the_balances_of_subscribers_need_the_account_for_gift_cards(books, tmp_path):
+    erp = books.erp
+    billing = Integration(tmp_path / "it", f"stripe,{erp.system}", env=erp.environment(erp.url), template="subscription")
+    erp.configure(billing.folder)
+    booking = {"customer_id": books.customer, "date": TODAY, "account": "gift_card", "amount": money("5.00")}
+
+    def refuse(reason):
+        with pytest.raises(Refused, match=reason):
+            billing.check("odoo")
+        with pytest.raises(Refused, match=reason):
+            billing.call("odoo", "book_payment", booking | {"reference": make_reference()})
+
+    refuse("odoo.csv has no gift_card_account")
+    [account] = erp.search("account.account", [["id", "=", erp.find_journal("WAL")["default_account_id"][0]]], "code")
+    billing.edit("tables/odoo.csv", "gift_card_account,,", f"gift_card_account,{account['code']},")
+    refuse("odoo.csv has no gift_card_journal")
+    billing.edit("tables/odoo.csv", "gift_card_journal,,", "gift_card_journal,CLR,")
+    with pytest.raises(Refused, match="are not booked on the gift_card_account"):
+        billing.check("odoo")
+    billing.edit("tables/odoo.csv", "gift_card_journal,CLR,", "gift_card_journal,WAL,")
+    billing.check("odoo")
 
 
 def test_two_companies_of_one_database_see_only_their_own_invoices(books):

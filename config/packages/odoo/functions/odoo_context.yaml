@@ -31,3 +31,8 @@ functions:
     is: "record.transformMap(name, value, type(value) == map ? [value.id, value.display_name] : value)"
     examples:
       - {record: {id: 5, currency_id: {id: 1, display_name: EUR}, tax_line_id: false}, is: {id: 5, currency_id: [1, EUR], tax_line_id: false}}
+
+  # The Reference of an invoice address that an order has brought. It is not the customer's own, so the sync and the search for buyers leave it out.
+  odoo_order_address_mark:
+    returns: text
+    is: "'Address of an order'"

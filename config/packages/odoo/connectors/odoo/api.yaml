@@ -55,7 +55,7 @@ operations:
   write:
     method: POST
     path: /json/2/{input.model}/write
-    body: {ids: input.ids, vals: input.values, context: odoo_context()}
+    body: {ids: input.ids, vals: input.values, context: "merge(odoo_context(), default(input.context, {}))"}
     idempotency: natural
     outcomes:
       - {when: "status == 200 && body == true", is: ok, result: {}}

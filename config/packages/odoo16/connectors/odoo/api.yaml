@@ -81,7 +81,7 @@ operations:
       params:
         service: "'object'"
         method: "'execute_kw'"
-        args: [~, ~, ~, input.model, "'write'", "[input.ids, input.values]", {context: odoo_context()}]
+        args: [~, ~, ~, input.model, "'write'", "[input.ids, input.values]", {context: "merge(odoo_context(), default(input.context, {}))"}]
     idempotency: natural
     result: {}
 

@@ -14,7 +14,7 @@ expressions:
      'customer_rank', 'is_company']
 
   # The active contacts and addresses within `row`, of one type. As in `address_get`, the first address of a use counts, or else the own.
-  odoo_within(row, type): "row.children.filter(one, one.active && one.type == type && !one.is_company)"
+  odoo_within(row, type): "row.children.filter(one, one.active && one.type == type && !one.is_company && one.ref != odoo_order_address_mark())"
   odoo_billing(row): "(odoo_within(row, 'invoice') + [row])[0]"
   odoo_shipping(row): "(odoo_within(row, 'delivery') + [row])[0]"
   odoo_has_sites(row): "size(odoo_within(row, 'delivery')) > 1"

@@ -79,7 +79,9 @@ functions:
         (default(customer.company, false) ? [['name', '=ilike', odoo_literal(customer.name.trim())]] : [])
         + (email != '' ? [['email_normalized', 'in', [email, email.lower()]]] : [])
       alike: "flatten(list_alike_terms(customer).map(one, ['|', '&', ['name', '=ilike', one.name], ['zip', '=ilike', one.postal_code]]))"
-    is: "[['active', 'in', [true, false]]] + alike + odoo_any([['ref', '=', reference]] + (vat != '' ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)"
+    is: >-
+      [['active', 'in', [true, false]], ['ref', '!=', odoo_order_address_mark()]] + alike
+      + odoo_any([['ref', '=', reference]] + (vat != '' ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)
 
   # The row of odoo_taxes.csv for a rate, or null. A row that names the rate wins over `*`.
   odoo_tax_row:
@@ -124,12 +126,17 @@ functions:
       flatten(order.lines.map(line, odoo_split(line).transformList(i, piece,
       merge(merge(piece, odoo_line_head(line, order)), {'tax': has(line.tax) && i == 0 ? line.tax : money(0, line.net.currency)}))))
 
+  odoo_line_code:
+    takes: {line: line}
+    returns: text
+    is: "has(line.sku) ? line.sku : odoo_setting(default(line.shipping, false) ? 'shipping_product' : 'other_product')"
+
   odoo_line_head:
     takes: {line: line, order: order}
     returns: map
     is:
       name: "coalesce(or_null(line.description), line.sku, '-')"
-      code: "has(line.sku) ? line.sku : odoo_setting(default(line.shipping, false) ? 'shipping_product' : 'other_product')"
+      code: odoo_line_code(line)
       values: "line_values(line, order)"
       rate: "coalesce(line.liability, has(line.tax) ? string(line.tax_rate) + (has(line.country) ? ' ' + line.country : '') : '')"
 
@@ -334,7 +341,7 @@ functions:
     is:
       id: string(row.id)
       number: row.name
-      customer: row.invoice_partner_display_name
+      customer: "row.commercial_partner_id[1]"
       open: "odoo_money(row.amount_residual, row.currency_id[1])"
 
   # The moves of the transfers that wait for no other, each with the `part` that is to be validated, and what its step has `done` before.
@@ -387,6 +394,18 @@ functions:
     let:
       taken: "take_quantities(rows.map(row, row.quantity), sum(rows.map(row, row.quantity)) - left)"
     is: "rows.transformList(i, row, taken[i] > 0, merge(row, {'quantity': taken[i], 'keeps': row.quantity - taken[i]}))"
+
+  # The commands that leave nothing to invoice of a sales order's `line`, of which documents have the quantities `billed`. There are none
+  # if goods are left that no invoice has had. Goods that were taken off the order no longer count as invoiced, so that this outlasts a delivery.
+  odoo_clear_offer:
+    takes: {line: map, billed: [number]}
+    returns: list
+    let:
+      lowered: "line.qty_invoiced > line.product_uom_qty ? [[1, line.id, {'qty_invoiced': line.product_uom_qty}]] : []"
+    is: "round(line.qty_to_invoice + sum(billed.filter(one, one < 0)), 6) > 0 ? [] : lowered + [[1, line.id, {'qty_to_invoice': 0}]]"
+    examples:
+      - {line: {id: 7, product_uom_qty: 3, qty_invoiced: 2, qty_to_invoice: 1}, billed: [3, -1], is: [[1, 7, {qty_to_invoice: 0}]]}
+      - {line: {id: 7, product_uom_qty: 3, qty_invoiced: 2, qty_to_invoice: 1}, billed: [2], is: []}
 
   odoo_shipment:
     takes: {transfer: map, moves: list, skus: map}

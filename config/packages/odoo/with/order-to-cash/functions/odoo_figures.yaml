@@ -174,6 +174,8 @@ functions:
       partners: "items.map(item, item.partner != null, item.partner)"
       id: "size(partners) == 0 ? null : move.partner_id != false ? move.partner_id[0] : partners.all(one, one == partners[0]) ? partners[0] : null"
       partner: "default(details.partners[string(id)][0], null)"
+      # An invoice address may have the mailbox of an accounts department.
+      buyer: "default(partner.type, '') == 'invoice' ? default(details.partners[string(partner.commercial_partner_id[0])][0], partner) : partner"
       paid_as: "default(details.payments[string(move.id)][0].reference, false)"
     is:
       id: string(move.id)
@@ -182,7 +184,7 @@ functions:
       day: move.date
       references: "odoo_texts([move.invoice_origin, paid_as, move.ref, move.payment_reference] + labels)"
       journal: "move.journal_id[1]"
-      customer?: "partner == null ? null : {'name': or_null(partner.commercial_partner_id[1]), 'email': or_null(partner.email)}"
+      customer?: "partner == null ? null : {'name': or_null(partner.commercial_partner_id[1]), 'email': or_null(buyer.email)}"
 
   # The labels of a statement's or a clerk's entry are its memos. Those of an invoice name products.
   odoo_entry:

@@ -3,7 +3,7 @@
 functions:
   # A contact person stands for the company.
   odoo_candidate:
-    takes: {row: map}
+    takes: {row: map, buyer: party}
     returns: ledger_customer
     is:
       id: string(row.id)
@@ -16,7 +16,27 @@ functions:
       tax_ids: "odoo_texts([row.vat])"
       emails: "odoo_texts([row.email_normalized])"
       postal_codes: "odoo_texts([row.zip])"
-      hint: {id: string(row.id), position: row.property_account_position_id}
+      hint: {id: string(row.id), position: row.property_account_position_id, is_at_address: "odoo_is_at_address(row, buyer)"}
+
+  odoo_address_fields:
+    returns: [text]
+    is: "['street', 'street2', 'zip', 'city', 'country_code']"
+
+  # False if the contact `row` has another address than the buyer's for invoices. Capitals, blanks and punctuation do not count.
+  odoo_is_at_address:
+    takes: {row: map, buyer: party}
+    returns: bool
+    let:
+      own: "odoo_address_fields().map(name, default(row[name], false) == false ? '' : row[name])"
+      pairs: >-
+        [[own[0] + own[1], default(buyer.address.street, '') + default(buyer.address.street2, '')], [own[2], default(buyer.address.postal_code, '')],
+         [own[3], default(buyer.address.city, '')], [own[4], default(buyer.address.country, '')]]
+        .map(pair, pair.map(text, regex.replace(text.lower(), r'[^\pL\pN]', '')))
+    is: "pairs[0][1] == '' || pairs.all(pair, pair[1] in ['', pair[0]])"
+    examples:
+      - {row: {street: 1 Quay, street2: Flat 2, zip: "20457"}, buyer: {name: A, address: {street: "1 quay, flat 2"}}, is: true}
+      - {row: {street: 1 Quay, zip: "20457"}, buyer: {name: A, address: {street: 1 Quay, postal_code: "10115"}}, is: false}
+      - {row: {street: false}, buyer: {name: A, address: {country: DE}}, is: true}
 
   odoo_move_type:
     takes: {kind: text}
@@ -111,6 +131,7 @@ functions:
       number: "default(or_null(default(row.move_name, null)), 'the invoice')"
       standing: "odoo_standing(default(row.parent_state, 'posted'))"
       payment: "odoo_id(default(row.payment_id, false))"
+      journal: "default(row.journal_id, null)"
       account: "row.account_id[0]"
       partner: "row.partner_id[0]"
       currency_id: "row.currency_id[0]"

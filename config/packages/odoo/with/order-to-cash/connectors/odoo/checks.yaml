@@ -81,6 +81,15 @@ checks:
       Under Invoicing, Configuration, Journals, create a journal of the type Bank with the short code in tables/odoo.csv, and make its own
       account the outstanding account of its manual incoming and outgoing payments, as for the bank.
 
+  account for the balances of subscribers:
+    when: "size(systems_of('subscription')) > 0 && system_for('receivables') == system_name()"
+    each: "['inbound', 'outbound']"
+    call: find_balance_method
+    with: {type: item}
+    fix: >-
+      A billing system's customer balances are booked as gift cards are. In tables/odoo.csv, write the code of a liability account as
+      gift_card_account, and as gift_card_journal the short code of a bank journal whose manual payments have that outstanding account.
+
   services for lines without a product:
     each: "['shipping_product', 'other_product'].map(name, odoo_setting(name))"
     call: search
@@ -98,6 +107,19 @@ checks:
       Products, Pricelists, after enabling them in the settings). Deactivate a currency that you do not use.
 
 operations:
+  find_balance_method:
+    steps:
+      code: {result: "default(lookup('odoo', 'gift_card_account', 'value'), '')"}
+      named: {expect: [{that: "steps.code != ''", else: "'tables/odoo.csv has no gift_card_account'"}]}
+      accounts: {call: find_accounts, with: {codes: "[steps.code]"}}
+      method:
+        call: find_method
+        with: {account: "'gift_card'", type: input.type}
+        expect:
+          - that: "result.account == steps.accounts[steps.code][0].id"
+            else: "'the ' + input.type + ' payments of the gift_card_journal are not booked on the gift_card_account ' + steps.code"
+    result: steps.method
+
   find_unusable_currencies:
     steps:
       foreign:

@@ -13,6 +13,7 @@ cases:
       - step: first.company
         answer:
           body: [{currency_exchange_journal_id: [4, Rates], income_currency_exchange_account_id: false, expense_currency_exchange_account_id: false}]
+      - {step: first.user, answer: {body: {uid: 5}}}
       - {step: first.methods, answer: {body: [{journal_id: [6, Bank], payment_account_id: [22, Outstanding]}]}}
       - {step: first.payments.found, answer: {body: [{journal_id: [7, Cards], outstanding_account_id: [22, Outstanding], state: paid}]}}
       - {step: first.accounts.found, answer: {body: [{id: 49, code: "4970"}]}}

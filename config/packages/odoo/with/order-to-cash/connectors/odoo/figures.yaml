@@ -65,8 +65,11 @@ operations:
         with:
           model: "'res.company'"
           domain: "[['id', '=', company_id() == 0 ? steps.journals[0].company_id[0] : company_id()]]"
-          fields: "['currency_exchange_journal_id', 'income_currency_exchange_account_id', 'expense_currency_exchange_account_id']"
+          fields: >-
+            ['currency_exchange_journal_id', 'income_currency_exchange_account_id', 'expense_currency_exchange_account_id']
+            + (odoo_version() < 19 ? [] : ['income_account_id'])
         result: "result.rows[0]"
+      user: {call: ask, with: {model: "'res.users'", method: "'context_get'", arguments: "{}"}, result: "default(result.answer.uid, 0)"}
       methods:
         call: search
         with:
@@ -125,6 +128,8 @@ operations:
           home: "or_null(steps.journals[0].country_code)"
           exchange_journal: odoo_id(steps.company.currency_exchange_journal_id)
           exchange_accounts: steps.exchange
+          income: "odoo_id(default(steps.company.income_account_id, false))"
+          user: steps.user
           holders: "index_by(steps.journals, 'id').transformMap(id, rows, list_account_holders(table('odoo'), 'clearing_journal', rows[0].code))"
       clearing:
         call: sum_records
@@ -141,7 +146,7 @@ operations:
     result:
       limits: "odoo_limits(steps.money, steps.payments.rows, steps.taxes, 'bom_count' in steps.apps)"
       clearing_before: odoo_totals(steps.clearing)
-      basis: {books: steps.books, taxes: odoo_ledger_taxes(steps.books)}
+      basis: {books: steps.books, taxes: odoo_ledger_taxes(steps.books), revenue: "[table('odoo_taxes'), odoo_purpose_accounts()]"}
       next: {list: "'entries'", after: 0, books: steps.books, has_stock: "'stock_move_ids' in steps.apps", has_sales: "'sales_count' in steps.apps"}
 
   read_entry_figures:
@@ -160,18 +165,19 @@ operations:
         call: search
         with: {model: "'account.move'", domain: steps.wanted, fields: "['id']", limit: 5000}
         result: result.rows
-      # Computed fields, such as what is open of an item, set its time of change too.
+      # Computed fields, such as what is open of an item, set its time of change too. The other records say where its revenue belongs.
       changed:
         when: has(input.since)
         result: >-
-          [['id', '<=', default(last(steps.ids).id, 0)], '|', '|', '|']
-          + ['', 'line_ids.', 'line_ids.partner_id.', 'partner_id.'].map(path, [path + 'write_date', '>=', odoo_time(timestamp(input.since))])
+          [['id', '<=', default(last(steps.ids).id, 0)]] + odoo_any(['', 'line_ids.', 'line_ids.partner_id.', 'partner_id.', 'reversed_entry_id.',
+          'line_ids.product_id.product_tmpl_id.', 'line_ids.product_id.categ_id.', 'fiscal_position_id.account_ids.']
+          .map(path, [path + 'write_date', '>=', odoo_time(timestamp(input.since))]))
       found:
         call: search
         with:
           model: "'account.move'"
           domain: "steps.wanted + default(steps.changed, [])"
-          fields: "odoo_move_fields() + ['move_type', 'state', 'reversed_entry_id', 'statement_line_id', 'line_ids']"
+          fields: "odoo_move_fields() + ['move_type', 'state', 'reversed_entry_id', 'statement_line_id', 'line_ids', 'fiscal_position_id', 'payment_state']"
           limit: 2500
         result: result.rows
       # Expressions go through 10,000 items at most, so a page of long entries is cut.
@@ -207,7 +213,8 @@ operations:
           domain: "[['move_id', 'in', steps.moves.map(move, move.id)], ['account_id', '!=', false]]"
           fields: >-
             ['move_id', 'move_type', 'parent_state', 'journal_id', 'account_id', 'account_type', 'partner_id', 'name', 'amount_currency',
-             'balance', 'currency_id', 'tax_ids', 'tax_line_id', 'group_tax_id', 'matched_debit_ids', 'matched_credit_ids']
+             'balance', 'currency_id', 'tax_ids', 'tax_line_id', 'group_tax_id', 'matched_debit_ids', 'matched_credit_ids',
+             'display_type', 'product_id', 'create_uid', 'create_date', 'write_uid', 'write_date']
       taxes: {result: odoo_ledger_taxes(steps.books)}
       # With `each`, every record has the budget of a whole expression.
       items: {each: "default(steps.lines.rows, [])", result: "odoo_ledger_item(item, steps.books, steps.taxes)"}
@@ -218,9 +225,16 @@ operations:
       details:
         call: read_move_details
         with: {moves: steps.moves, partners: "steps.items.map(item, item.partner != null, item.partner)"}
+      sold:
+        result: >-
+          default(steps.lines.rows, []).transformList(i, row,
+          steps.items[i].line.account == 'revenue' && row.move_type.startsWith('out_') && row.parent_state == 'posted' && row.display_type == 'product', row)
+      misplaced: {when: size(steps.sold) > 0, call: find_misplaced_revenue, with: {rows: steps.sold, moves: steps.moves, books: steps.books}}
       entries:
         each: steps.moves
-        result: "odoo_entry(item, default(steps.by_move[string(item.id)], []), steps.matches, steps.details, steps.books)"
+        result: >-
+          merge(odoo_entry(item, default(steps.by_move[string(item.id)], []), steps.matches, steps.details, steps.books),
+          default(steps.misplaced[string(item.id)], {}))
     result:
       entries: "steps.entries.filter(entry, entry.kind in ['invoice', 'credit_note'] || entry.turnover != 0 || entry.lines.exists(line, line.account != 'other'))"
       unchanged: "list_unchanged(default(steps.ids, []), steps.moves, steps.end)"
@@ -265,7 +279,7 @@ operations:
           model: "'res.partner'"
           domain: >-
             [['id', 'in', input.partners + input.moves.map(move, move.partner_id != false, move.partner_id[0])], ['active', 'in', [true, false]]]
-          fields: "['commercial_partner_id', 'email']"
+          fields: "['commercial_partner_id', 'type', 'email']"
         result: "index_by(result.rows, 'id')"
       paid: {result: "input.moves.map(move, default(move.origin_payment_id, false) != false, move.id)"}
       payments:

@@ -6,6 +6,7 @@
 # Due dates follow the customer's payment terms.
 #
 # A hint says that Odoo had nothing of the order (`is_new`), and has its `customer`, its new `sale`, or the `debts` of its new invoice.
+# That of an invoice has the `contact` to which it is addressed, if that is not the customer. That of a return has the `journal` and the `account` of its receipt.
 
 extends: odoo
 fills: {role: ledger, without: [find_customer]}
@@ -20,9 +21,9 @@ operations:
         with:
           model: "'res.partner'"
           domain: "odoo_buyer_domain(input.reference, input.customer)"
-          fields: "['ref', 'vat', 'name', 'zip', 'email_normalized', 'active', 'commercial_partner_id', 'property_account_position_id']"
+          fields: "['ref', 'vat', 'name', 'email_normalized', 'active', 'commercial_partner_id', 'property_account_position_id'] + odoo_address_fields()"
     result:
-      customers: "has(input.known_id) ? [{'id': input.known_id, 'name': input.customer.name}] : steps.found.rows.map(row, odoo_candidate(row))"
+      customers: "has(input.known_id) ? [{'id': input.known_id, 'name': input.customer.name}] : steps.found.rows.map(row, odoo_candidate(row, input.customer))"
 
   save_customer:
     steps:
@@ -54,7 +55,7 @@ operations:
           open: result.open
           customer_id: result.customer_id
           standing: "result.cancelled ? 'cancelled' : 'posted'"
-          hint: {parts: result.parts}
+          hint: {parts: result.parts, contact?: result.hint.contact}
       money: {when: "input.kind in ['payment', 'on_account', 'refund']", call: list_payments, with: input}
       payouts: {when: "input.kind == 'payout'", call: list_payouts, with: input}
       target: {result: "coalesce(steps.invoice, steps.money.target, null)"}
@@ -87,7 +88,7 @@ operations:
           move_type: odoo_move_type(input.kind)
           invoice_origin: input.reference
           ref: odoo_order_text(input.order)
-          partner_id: int(steps.heading.customer.id)
+          partner_id: "default(steps.heading.bill_to, int(steps.heading.customer.id))"
           partner_shipping_id: steps.heading.ship_to
           fiscal_position_id?: steps.heading.position
           currency_id: steps.currency.id
@@ -131,7 +132,7 @@ operations:
           move_type: odoo_move_type(input.kind)
           invoice_origin: input.reference
           ref: "input.target.number + ', ' + input.reason"
-          partner_id: int(input.target.customer_id)
+          partner_id: "default(input.target.hint.contact, int(input.target.customer_id))"
           currency_id: steps.currency.id
           invoice_date: input.date
           invoice_payment_term_id: false
@@ -151,13 +152,13 @@ operations:
       type: {result: "input.kind == 'refund' || input.total < 0 ? 'outbound' : 'inbound'"}
       period: {call: confirm_period, with: {date: input.date, is_taxed: false}}
       currency: {when: "!has(input.target)", call: find_currency, with: {code: input.total.currency}}
-      method: {call: find_method, with: {account: input.account, provider?: input.provider, type: steps.type}}
+      method: {call: find_method, with: {account: input.account, provider?: input.provider, journal?: input.hint.journal, type: steps.type}}
       values:
         result:
           payment_type: steps.type
           partner_type: "'customer'"
           partner_id: "int(default(input.target.customer_id, input.customer_id))"
-          destination_account_id?: input.target.hint.account
+          destination_account_id?: "coalesce(input.target.hint.account, input.hint.account, null)"
           currency_id: "coalesce(input.target.hint.currency_id, steps.currency.id)"
           amount: abs(input.total.amount)
           date: input.date
@@ -215,6 +216,15 @@ operations:
         call: show_invoice
         with: {id: input.booking.id, hint: "has(input.booking.hint) ? merge(input.booking.hint, {'is_new': default(input.hint.is_new, false)}) : null"}
         result: {standing: "'posted'", customer_id: result.customer_id, number: result.number, total: result.total, tax: result.tax, invoice: result}
+      codes: {when: has(input.sales_order_id), result: "input.order.lines.map(line, odoo_line_code(line))"}
+      # Only these products leave a sales order to invoice that is invoiced before its delivery.
+      on_delivery:
+        when: has(input.sales_order_id)
+        call: search
+        cache: 10m
+        with: {model: "'product.product'", domain: "[['invoice_policy', '=', 'delivery']]", fields: "['default_code']", limit: 500}
+        result: "size(result.rows) == 500 || result.rows.exists(row, row.default_code in steps.codes)"
+      cleared: {when: "default(steps.on_delivery, false)", call: clear_offers, with: {id: input.sales_order_id}}
       note:
         when: "input.kind == 'credit_note'"
         call: list_documents
@@ -235,6 +245,7 @@ operations:
     steps:
       id: {result: int(input.booking.id)}
       target: {result: int(input.target_id)}
+      cleared: {when: "default(input.booking.is_unfinished, false) && size(default(input.goods, [])) > 0", call: clear_offers, with: {move: steps.id}}
       linked:
         when: "default(input.booking.is_unfinished, false)"
         call: write
@@ -279,7 +290,7 @@ operations:
             ['|', '&', ['id', '=', int(input.id)], ['move_type', '=', 'out_invoice'],
              '&', '&', ['reversed_entry_id', '=', int(input.id)], ['move_type', '=', 'out_refund'], ['state', '=', 'posted']]
           fields: >-
-            ['name', 'state', 'posted_before', 'partner_id', 'invoice_partner_display_name', 'invoice_date_due', 'currency_id',
+            ['name', 'state', 'posted_before', 'partner_id', 'commercial_partner_id', 'invoice_date_due', 'currency_id',
              'amount_total', 'amount_tax', 'amount_residual', 'invoice_payment_term_id']
         expect:
           - that: "result.rows.exists(row, row.id == int(input.id) && row.posted_before)"
@@ -334,13 +345,16 @@ operations:
           - that: "sum(steps.parts.map(part, part.net + part.tax)) == odoo_money(steps.row.amount_total, steps.currency)"
             else: "'the lines of ' + steps.row.name + ' do not add up to its total'"
     result:
-      hint?: {is_new: input.hint.is_new, debts: "steps.lines.map(row, row.display_type == 'payment_term', odoo_new_debt(row))"}
+      hint?: >-
+        default(input.hint.is_new, null) != null
+        ? {'is_new': input.hint.is_new, 'debts': steps.lines.map(row, row.display_type == 'payment_term', odoo_new_debt(row))}
+        : steps.row.partner_id[0] != steps.row.commercial_partner_id[0] ? {'contact': steps.row.partner_id[0]} : null
       discount?: steps.discount
       written_off?: steps.written_off
       id: steps.row.id
       number: steps.row.name
-      customer_id: "steps.row.partner_id[0]"
-      customer: or_null(steps.row.invoice_partner_display_name)
+      customer_id: "steps.row.commercial_partner_id[0]"
+      customer: "or_null(steps.row.commercial_partner_id[1])"
       due: or_null(steps.row.invoice_date_due)
       total: "odoo_money(steps.row.amount_total, steps.currency)"
       tax: "odoo_money(steps.row.amount_tax, steps.currency)"

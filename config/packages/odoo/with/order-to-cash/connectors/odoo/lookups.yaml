@@ -43,13 +43,16 @@ operations:
       state_id: "default(steps.region.rows[0].id, false)"
 
   # Returns the contact, or the one that it was merged into since its order arrived. A merge deletes a contact, and leaves a note with its
-  # id on the survivor (mail/wizard/base_partner_merge_automatic_wizard.py).
+  # id on the survivor (mail/wizard/base_partner_merge_automatic_wizard.py). `is_at_address` is true if it is known to have that of `buyer`.
   find_survivor:
     steps:
       found:
         call: search
-        known: "default(input.hint.customer.id, '') == input.id ? {'rows': [{'property_account_position_id': input.hint.customer.position}]} : null"
-        with: {model: "'res.partner'", domain: "[['id', '=', int(input.id)], ['active', 'in', [true, false]]]", fields: "['property_account_position_id']"}
+        known: "default(input.hint.customer.id, '') == input.id ? {'rows': [input.hint.customer]} : null"
+        with:
+          model: "'res.partner'"
+          domain: "[['id', '=', int(input.id)], ['active', 'in', [true, false]]]"
+          fields: "['property_account_position_id'] + odoo_address_fields()"
       note:
         when: size(steps.found.rows) == 0
         call: search
@@ -60,7 +63,9 @@ operations:
         expect: [{that: "size(result.rows) == 1", else: "'Odoo no longer has the contact ' + input.id + ': try again to look for the customer anew'"}]
     result:
       id: "steps.note == null ? input.id : string(steps.note.rows[0].res_id)"
-      position: "default(steps.found.rows[0].property_account_position_id, false)"
+      position: "coalesce(steps.found.rows[0].position, steps.found.rows[0].property_account_position_id, false)"
+      is_at_address: >-
+        has(input.buyer) && steps.found.rows.exists(row, has(row.is_at_address) ? row.is_at_address : odoo_is_at_address(row, input.buyer))
 
   # Returns the fiscal position that Odoo detects for an order, or null (`_get_fiscal_position` in account/models/partner.py). For a VAT
   # number of the company's own country, the billing address counts.
@@ -124,7 +129,35 @@ operations:
               + 'allow the tax that the order has. Correct the order where it was placed or tables/odoo_taxes.csv, or give the contact another '
               + 'position under Sales & Purchase'
 
-  # Returns the customer, or its delivery address, that is `order.ship_to`. Adds a delivery address if none is.
+  # Returns the contacts that have an order's addresses. `bill_to` is null if the order names no street for its invoice.
+  # For a customer who has moved it is an invoice address, which gets the customer's email address because Odoo sends the invoice there.
+  ensure_addresses:
+    steps:
+      id: {result: int(input.customer.id)}
+      has_street: {result: "default(input.order.customer.address.street, '') != ''"}
+      found:
+        when: "steps.has_street && !input.customer.is_at_address"
+        call: search
+        with:
+          model: "'res.partner'"
+          domain: "['|', '&', ['id', '=', steps.id], ['active', 'in', [true, false]], '&', '&', ['parent_id', '=', steps.id], ['type', '=', 'invoice'], ['active', '=', true]]"
+          fields: "['email'] + odoo_address_fields()"
+        result: "result.rows.filter(row, row.id == steps.id) + result.rows.filter(row, row.id != steps.id)"
+      fitting: {result: "steps.found == null ? [steps.id] : steps.found.map(row, odoo_is_at_address(row, input.order.customer), row.id)"}
+      address: {when: size(steps.fitting) == 0, call: convert_address, with: {address: input.order.customer.address}}
+      created:
+        unless: size(steps.fitting) > 0
+        call: create
+        with:
+          model: "'res.partner'"
+          values: >-
+            merge(steps.address, {'type': 'invoice', 'parent_id': steps.id, 'ref': odoo_order_address_mark(), 'email': steps.found[0].email,
+            'name': default(input.order.customer.address.name, input.order.customer.name)})
+      bill_to: {result: "coalesce(steps.created.id, steps.fitting[0])"}
+      ship_to: {call: ensure_ship_to, with: {customer_id: input.customer.id, order: input.order, hint?: input.hint}}
+    result: {bill_to?: "steps.has_street ? steps.bill_to : null", ship_to: "default(steps.ship_to.id, steps.bill_to)"}
+
+  # Returns the contact of the customer that is `order.ship_to`, if the order has one. Adds a delivery address if none is.
   ensure_ship_to:
     steps:
       found:
@@ -156,9 +189,9 @@ operations:
           values: >-
             merge(steps.address,
               {'type': 'delivery', 'parent_id': int(input.customer_id), 'name': default(input.order.ship_to.name, input.order.customer.name)})
-    result: {id: "coalesce(steps.created.id, steps.found.rows[0].id, int(input.customer_id))"}
+    result: {id: "coalesce(steps.created.id, steps.found.rows[0].id, null)"}
 
-  # Returns the contact, the delivery address and the terms of a new document with these `lines`. A sales order has had its taxes checked.
+  # Returns the contact, the addresses and the terms of a new document with these `lines`. A sales order has had its taxes checked.
   resolve_heading:
     steps:
       terms:
@@ -168,7 +201,7 @@ operations:
         with: {model: "'account.payment.term'", domain: "[['name', '=', input.order.terms]]", fields: "['id']"}
         expect: [{that: "size(result.rows) == 1", else: "'Odoo has no payment terms named ' + input.order.terms + ', or several'"}]
         result: "result.rows[0]"
-      customer: {call: find_survivor, with: {id: input.customer_id, hint?: input.hint}}
+      customer: {call: find_survivor, with: {id: input.customer_id, buyer: input.order.customer, hint?: input.hint}}
       position:
         when: "!has(input.sales_order_id)"
         call: confirm_position
@@ -179,8 +212,8 @@ operations:
         call: detect_position
         with: {order: input.order}
         result: {id: "default(result.position[0], false)"}
-      ship_to: {call: ensure_ship_to, with: {customer_id: steps.customer.id, order: input.order, hint?: input.hint}}
-    result: {customer: steps.customer, ship_to: steps.ship_to.id, terms?: steps.terms.id, position?: steps.taxed_as.id}
+      addresses: {call: ensure_addresses, with: {customer: steps.customer, order: input.order, hint?: input.hint}}
+    result: {customer: steps.customer, bill_to?: steps.addresses.bill_to, ship_to: steps.addresses.ship_to, terms?: steps.terms.id, position?: steps.taxed_as.id}
 
   # Returns the order's lines with Odoo's ids. With `sales_order_id`, products and taxes are those of the sales order.
   # `tax_ids` is null where Odoo chooses the taxes.
@@ -301,17 +334,21 @@ operations:
     result: steps.found
 
   # Returns the manual payment method of `bank`, `clearing` or `gift_card`, for `inbound` or `outbound` money, and the account that it books on.
+  # A `journal` replaces that of the table.
   find_method:
     steps:
       row: {result: "name_clearing(table('odoo'), input.account + '_journal', input.account == 'clearing' ? default(input.provider, null) : null)"}
-      code: {result: "default(lookup('odoo', steps.row, 'value'), '')"}
-      named: {expect: [{that: "steps.code != ''", else: "'tables/odoo.csv has no ' + steps.row"}]}
+      code: {result: "coalesce(input.journal[1], lookup('odoo', steps.row, 'value'), '')"}
+      lack: {result: "input.account == 'gift_card' && default(lookup('odoo', 'gift_card_account', 'value'), '') == '' ? 'gift_card_account' : steps.row"}
+      named: {expect: [{that: "steps.code != ''", else: "'tables/odoo.csv has no ' + steps.lack"}]}
       found:
         call: search
         cache: 10m
         with:
           model: "'account.payment.method.line'"
-          domain: "[['journal_id.code', '=', steps.code], ['journal_id.active', '=', true], ['code', '=', 'manual'], ['payment_type', '=', input.type]]"
+          domain: >-
+            [has(input.journal) ? ['journal_id', '=', input.journal[0]] : ['journal_id.code', '=', steps.code], ['journal_id.active', '=', true],
+             ['code', '=', 'manual'], ['payment_type', '=', input.type]]
           fields: "['journal_id', 'payment_account_id']"
           order: "'sequence, id'"
         expect:

@@ -68,8 +68,8 @@ operations:
           model: "'account.move.line'"
           domain: "['|', ['payment_id', 'in', input.payments], ['move_id', 'in', input.moves], ['account_id.account_type', '=', 'asset_receivable']]"
           fields: >-
-            ['move_id', 'move_name', 'parent_state', 'payment_id', 'account_id', 'partner_id', 'currency_id', 'balance', 'amount_currency',
-             'amount_residual_currency', 'matched_debit_ids', 'matched_credit_ids']
+            ['move_id', 'move_name', 'parent_state', 'payment_id', 'journal_id', 'account_id', 'partner_id', 'currency_id', 'balance',
+             'amount_currency', 'amount_residual_currency', 'matched_debit_ids', 'matched_credit_ids']
           order: "'date_maturity, id'"
     result:
       items: "steps.found.rows.map(row, odoo_receivable(row))"
@@ -159,7 +159,7 @@ operations:
           - that: "size(default(steps.locks, [])) == 0"
             else: "'the books are locked in Odoo up to ' + steps.locks[0] + ', and its day is ' + input.date"
 
-  # Returns an invoice's lines that have one of `skus`. Of a sales order's line, what it counts as invoiced is `left`.
+  # Returns an invoice's lines that have one of `skus`. Of a sales order's line, what is invoiced and not credited is `left`.
   read_sold:
     steps:
       products: {call: find_products, with: {skus: input.skus}}
@@ -169,10 +169,21 @@ operations:
           model: "'account.move.line'"
           domain: "[['move_id', '=', int(input.id)], ['display_type', '=', 'product'], ['product_id', 'in', keys(steps.products.skus).map(id, int(id))]]"
           fields: "['name', 'product_id', 'account_id', 'tax_ids', 'quantity', 'sale_line_ids']"
-      ordered:
-        call: search
-        with: {model: "'sale.order.line'", domain: "[['id', 'in', flatten(steps.lines.rows.map(row, row.sale_line_ids))]]", fields: "['qty_invoiced']"}
+      billed: {call: count_billed, with: {ids: "flatten(steps.lines.rows.map(row, row.sale_line_ids))"}}
     result:
       rows: >-
         steps.lines.rows.map(row, merge(row, {'sku': steps.products.skus[string(row.product_id[0])], 'left': size(row.sale_line_ids) == 0 ? row.quantity
-        : sum(steps.ordered.rows.map(line, line.id in row.sale_line_ids, line.qty_invoiced))}))
+        : sum(row.sale_line_ids.map(id, sum(default(steps.billed[string(id)], []))))}))
+
+  # Returns the quantities that invoices have of each of these lines of sales orders, and with a minus those of credit notes.
+  count_billed:
+    steps:
+      found:
+        call: search
+        with:
+          model: "'account.move.line'"
+          domain: "[['sale_line_ids', 'in', input.ids], ['parent_state', '!=', 'cancel']]"
+          fields: "['sale_line_ids', 'move_type', 'quantity']"
+        result: >-
+          flatten(result.rows.map(row, row.sale_line_ids.map(id, {'id': id, 'quantity': row.move_type == 'out_refund' ? -row.quantity : row.quantity})))
+    result: "index_by(steps.found, 'id').transformMap(id, same, same.map(one, one.quantity))"

@@ -72,7 +72,7 @@ operations:
         with:
           model: "'account.move'"
           domain: "[['move_type', '=', 'out_invoice'], ['state', '=', 'posted']] + input.domain"
-          fields: "['name', 'invoice_partner_display_name', 'amount_residual', 'currency_id']"
+          fields: "['name', 'commercial_partner_id', 'amount_residual', 'currency_id']"
           limit?: input.limit
     result: {invoices: "steps.found.rows.map(row, odoo_match(row))"}
 
@@ -134,6 +134,60 @@ operations:
         expect: [{that: "result.items.all(one, one.standing != 'posted')", else: "'the payment ' + input.reference + ' is still posted in Odoo'"}]
     result: {id: steps.payment.id}
     expect: []                                        # it books no amount, and only cancels the payment
+
+  # The return is an outgoing payment on the customer's account. It is booked first, so that a locked period leaves the invoice paid.
+  # A match of nothing is that of an exchange difference, which Odoo takes back itself (`unlink` in account_partial_reconcile.py).
+  book_return:
+    steps:
+      found: {call: find_bookings, with: {kind: "'payment'", reference: input.payment, customer_id: input.customer_id}}
+      exists:
+        expect: [{that: "steps.found.bookings.exists(one, one.standing == 'posted')", else: "'Odoo has no posted payment ' + input.payment"}]
+      receipt:
+        call: compare_booking
+        with: {wanted: {kind: "'payment'", reference: input.payment, customer_id: input.customer_id, total: input.amount}, bookings: steps.found.bookings}
+        result: result.booking.hint.items
+      earlier: {call: list_payments, with: {kind: "'on_account'", reference: input.reference}, result: "flatten(result.bookings.map(one, default(one.hint.items, [])))"}
+      own: {result: "(steps.receipt + steps.earlier).map(one, one.id)"}
+      matches:
+        call: search
+        with:
+          model: "'account.partial.reconcile'"
+          domain: "[['debit_amount_currency', '!=', 0], '|', ['credit_move_id', 'in', steps.own], ['debit_move_id', 'in', steps.own]]"
+          fields: "['debit_move_id', 'credit_move_id']"
+        result: "flatten(result.rows.map(row, [row.debit_move_id, row.credit_move_id].filter(side, !(side[0] in steps.own))))"
+      debts: {call: read_receivables, with: {payments: "[]", moves: "[int(input.invoice_id)]"}, result: "result.items.map(one, one.id)"}
+      unclaimed:
+        each: steps.matches
+        expect:
+          - that: "item[0] in steps.debts"
+            else: >-
+              'somebody has matched the payment ' + input.payment + ' or its return with ' + item[1] + ' in Odoo. Undo that match there and '
+              + 'try again, or book the return by hand'
+      booked:
+        call: book
+        with:
+          kind: "'on_account'"
+          reference: input.reference
+          customer_id: "string(steps.receipt[0].partner)"
+          date: input.date
+          total: -input.amount
+          account: "'bank'"
+          text: "'Return of ' + input.payment"
+          hint: {account: "steps.receipt[0].account", journal: "steps.receipt[0].journal"}
+        result: result.booking
+      released:
+        unless: size(steps.matches) == 0
+        call: run
+        with: {model: "'account.move.line'", method: "'remove_move_reconcile'", ids: "steps.receipt.map(one, one.id)"}
+      pair: {result: {payments: "[steps.receipt[0].payment, int(steps.booked.id)]", moves: "[]"}}
+      open: {call: read_receivables, with: steps.pair, result: "result.items.map(one, one.open != 0, one.id)"}
+      reconciled: {unless: size(steps.open) == 0, call: run, with: {model: "'account.move.line'", method: "'reconcile'", ids: steps.open}}
+      settled:
+        when: steps.reconciled != null
+        call: read_receivables
+        with: steps.pair
+        expect: [{that: "result.items.all(one, one.open == 0)", else: "'Odoo has not matched the payment ' + input.payment + ' with its return'"}]
+    result: {id: steps.booked.id}
 
   # A paragraph in the invoice's terms, which replaces an earlier link. A PDF that Odoo has made already does not change.
   add_pay_link:

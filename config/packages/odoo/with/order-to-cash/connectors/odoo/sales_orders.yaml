@@ -33,6 +33,7 @@ operations:
           payment_term_id?: steps.heading.terms
           client_order_ref: odoo_order_text(input.order)
           partner_id: int(steps.heading.customer.id)
+          partner_invoice_id?: steps.heading.bill_to
           partner_shipping_id: steps.heading.ship_to
           fiscal_position_id?: steps.heading.position
           pricelist_id: "default(steps.price_list.rows[0].id, false)"
@@ -73,14 +74,14 @@ operations:
   # A warehouse may pick, pack and ship in up to three transfers, each of which waits for the one before.
   deliver_order:
     steps:
-      first: {call: ship_goods, with: {id: input.id, hint?: input.hint}}
-      second: {when: "size(steps.first.left) > 0", call: ship_goods, with: {id: input.id}}
-      third: {when: "size(default(steps.second.left, [])) > 0", call: ship_goods, with: {id: input.id}}
+      first: {call: ship_goods, with: {id: input.id, date: input.date, hint?: input.hint}}
+      second: {when: "size(steps.first.left) > 0", call: ship_goods, with: {id: input.id, date: input.date}}
+      third: {when: "size(default(steps.second.left, [])) > 0", call: ship_goods, with: {id: input.id, date: input.date}}
       delivered:
         expect:
           - that: "size(default(steps.third.left, [])) == 0"
             else: "'Odoo has not delivered ' + steps.third.left.join(', ') + ': finish the transfers of the sales order there'"
-      dated: {call: date_transfers, with: {date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
+      dated: {call: date_transfers, with: {id: input.id, date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
 
   deliver_goods:
     steps:
@@ -88,6 +89,7 @@ operations:
       asked:
         result:
           id: input.id
+          date: input.date
           returns: false
           wanted: "steps.products.skus.transformMap(id, sku, sum(input.goods.map(one, one.sku == sku, one.quantity)))"
       first: {call: validate_transfers, with: steps.asked}
@@ -99,7 +101,43 @@ operations:
         expect:
           - that: "odoo_open_moves(result.moves, false, steps.asked.wanted).all(move, move.part == 0)"
             else: "'Odoo has not delivered these goods: finish the transfers of the sales order there'"
-      dated: {call: date_transfers, with: {date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
+      dated: {call: date_transfers, with: {id: input.id, date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
+      cleared: {call: clear_offers, with: {id: input.id}}
+
+  # A backorder gets the address of its delivery, and goods that are added get that of the order. Odoo would detect the order's fiscal position
+  # anew, and ask a clerk to correct the deliveries (`write` in sale_stock/models/sale_order.py). The contact of a dropshipment is its vendor.
+  correct_address:
+    steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
+      sale:
+        call: search
+        with: {model: "'sale.order'", domain: "[['id', '=', int(input.id)]]", fields: "['partner_invoice_id', 'partner_shipping_id', 'fiscal_position_id']"}
+        expect: [{that: "size(result.rows) == 1", else: "'Odoo has no sales order with the id ' + input.id"}]
+        result: "result.rows[0]"
+      customer: {call: find_survivor, with: {id: input.customer_id, buyer: input.order.customer}}
+      addresses: {call: ensure_addresses, with: {customer: steps.customer, order: input.order}}
+      values: {result: {partner_shipping_id: steps.addresses.ship_to, partner_invoice_id?: steps.addresses.bill_to}}
+      corrected:
+        unless: "keys(steps.values).all(name, steps.values[name] in [null, odoo_id(steps.sale[name])])"
+        call: write
+        with:
+          model: "'sale.order'"
+          ids: "[int(input.id)]"
+          values: "merge(steps.values, {'fiscal_position_id': default(odoo_id(steps.sale.fiscal_position_id), false)})"
+          context: {mail_activity_automation_skip: true}
+      open:
+        call: search
+        with:
+          model: "'stock.picking'"
+          domain: >-
+            [['sale_id', '=', int(input.id)], ['state', 'not in', ['done', 'cancel']], ['picking_type_code', 'in', ['outgoing', 'internal']],
+             ['partner_id', '!=', steps.addresses.ship_to]]
+          fields: "['id']"
+      readdressed:
+        unless: size(steps.open.rows) == 0
+        call: write
+        with: {model: "'stock.picking'", ids: "steps.open.rows.map(row, row.id)", values: {partner_id: steps.addresses.ship_to}}
+    expect: []                                        # it books no amount
 
   # Odoo lowers the delivery with the order. It would take the price from the price list again, so that is written too.
   reduce_order:
@@ -130,6 +168,7 @@ operations:
           model: "'sale.order'"
           ids: "[int(input.id)]"
           values: {order_line: "steps.cuts.map(cut, [1, cut.id, {'product_uom_qty': cut.keeps, 'price_unit': cut.price_unit, 'discount': cut.discount}])"}
+      cleared: {call: clear_offers, with: {id: input.id}}
 
   cancel_order:
     steps:
@@ -183,11 +222,12 @@ operations:
         unless: size(steps.left) == 0
         call: run
         with: {model: "'stock.return.picking'", method: "odoo_version() < 18 ? 'create_returns' : 'action_create_returns'", ids: "[item.id]"}
-      received: {call: validate_transfers, with: {id: input.id, returns: true}}
+      received: {call: validate_transfers, with: {id: input.id, date: input.date, returns: true}}
       after:
         call: read_moves
         with: {id: input.id}
         expect:
           - that: "size(odoo_to_return(result.moves.filter(move, move.state == 'done'), steps.wanted)) == 0"
             else: "'Odoo has not taken back the goods of ' + steps.order.number + ': finish the return there'"
-      dated: {call: date_transfers, with: {date: input.date, transfers: steps.received.transfers}}
+      dated: {call: date_transfers, with: {id: input.id, date: input.date, transfers: steps.received.transfers}}
+      cleared: {call: clear_offers, with: {id: input.id}}

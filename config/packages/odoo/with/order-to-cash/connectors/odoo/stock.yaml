@@ -23,13 +23,39 @@ operations:
         with:
           model: "'sale.order.line'"
           domain: "[['order_id', '=', int(input.id)]]"
-          fields: "['order_id', 'state', 'product_id', 'product_uom_qty', 'qty_delivered', 'qty_delivered_method', 'price_unit', 'discount']"
+          fields: >-
+            ['order_id', 'state', 'product_id', 'product_uom_qty', 'qty_delivered', 'qty_delivered_method', 'qty_to_invoice', 'invoice_lines',
+             'price_unit', 'discount']
         expect: [{that: "size(result.rows) > 0", else: "'Odoo has no sales order with the id ' + string(input.id)"}]
     result:
       number: "steps.found.rows[0].order_id[1]"
       state: "steps.found.rows[0].state"
       lines: steps.found.rows
       goods: "steps.found.rows.filter(row, row.qty_delivered_method == 'stock_move')"
+
+  # Odoo offers to invoice goods again that were credited, and to credit goods that were exchanged or are not delivered yet
+  # (`_compute_qty_to_invoice` in sale_order_line.py). This clears such offers of the sales order `id`, or of those that the credit note `move`
+  # concerns. It books nothing, and Odoo computes them anew when a line's quantities or documents change.
+  clear_offers:
+    steps:
+      found:
+        call: search
+        with:
+          model: "'sale.order.line'"
+          domain: >-
+            [has(input.id) ? ['order_id', '=', int(input.id)] : ['invoice_lines.move_id', '=', input.move], ['qty_to_invoice', '!=', 0],
+             ['invoice_lines', '!=', false], ['is_downpayment', '=', false]]
+          fields: "['order_id', 'product_uom_qty', 'qty_invoiced', 'qty_to_invoice']"
+        result: result.rows
+      billed: {when: "steps.found.exists(row, row.qty_to_invoice > 0)", call: count_billed, with: {ids: "steps.found.map(row, row.id)"}}
+      orders:
+        result: >-
+          index_by(steps.found.map(row, {'order': row.order_id[0], 'commands': odoo_clear_offer(row, default(steps.billed[string(row.id)], []))})
+          .filter(one, size(one.commands) > 0), 'order')
+      cleared:
+        each: keys(steps.orders)
+        call: write
+        with: {model: "'sale.order'", ids: "[int(item)]", values: {order_line: "flatten(steps.orders[item].map(one, one.commands))"}}
 
   read_moves:
     steps:
@@ -72,6 +98,10 @@ operations:
           values:
             move_ids: >-
               steps.transfers[item].map(move, [1, move.id, merge({odoo_names().moved: move.part}, odoo_version() < 17 ? {} : {'picked': move.part > 0})])
+      marked:                                         # for `date_transfers`
+        when: "size(steps.ids) > 0 && is_past(input.date, now, company_zone())"
+        call: write
+        with: {model: "'stock.picking'", ids: steps.ids, values: {scheduled_date: "input.date + ' 12:00:00'"}}
       validated:
         unless: size(steps.ids) == 0
         call: run
@@ -84,7 +114,7 @@ operations:
   # Returns the names of the products that are left to deliver.
   ship_goods:
     steps:
-      validated: {call: validate_transfers, with: {id: input.id, returns: false}}
+      validated: {call: validate_transfers, with: {id: input.id, date: input.date, returns: false}}
       order:
         call: read_order_lines
         known: "default(input.hint.is_new, false) && steps.validated.has_left ? {'state': 'sale', 'goods': []} : null"
@@ -92,16 +122,32 @@ operations:
         expect:
           - that: "result.state in ['sale', 'done'] || steps.validated.was_returned"
             else: "'the sales order ' + result.number + ' is cancelled in Odoo, or not confirmed'"
+      cleared:
+        when: "default(steps.order.lines, []).exists(line, line.qty_to_invoice != 0 && size(line.invoice_lines) > 0)"
+        call: clear_offers
+        with: {id: input.id}
     result:
       transfers: steps.validated.transfers
       left: >-
         steps.validated.was_returned ? []
         : distinct(steps.order.goods.filter(line, line.qty_delivered < line.product_uom_qty).map(line, line.product_id[1]))
 
-  # Validating gives a transfer the present time. This gives it an earlier day, at noon in UTC.
+  # Validating gives a transfer the present time. This gives it an earlier day, at noon in UTC. A repeat finds those that an
+  # earlier attempt has validated by their scheduled date, which a backorder only inherits.
   date_transfers:
     steps:
+      noon: {result: "input.date + ' 12:00:00'"}
+      earlier:
+        when: "is_past(input.date, now, company_zone())"
+        call: search
+        known: "{'rows': []}"
+        with:
+          model: "'stock.picking'"
+          domain: "[['sale_id', '=', int(input.id)], ['state', '=', 'done'], ['scheduled_date', '=', steps.noon]]"
+          fields: "['date_done', 'backorder_id']"
+        result: >-
+          result.rows.map(row, row.date_done != steps.noon && !result.rows.exists(other, other.id == odoo_id(row.backorder_id)), row.id)
       transfers:
-        when: "is_past(input.date, now, company_zone()) && size(input.transfers) > 0"
+        when: "steps.earlier != null && size(input.transfers + steps.earlier) > 0"
         call: write
-        with: {model: "'stock.picking'", ids: input.transfers, values: {date_done: "input.date + ' 12:00:00'"}}
+        with: {model: "'stock.picking'", ids: "distinct(input.transfers + steps.earlier)", values: {date_done: steps.noon}}
