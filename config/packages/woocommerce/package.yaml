@@ -54,6 +54,9 @@ hooks:
 
 changes:
   - version: 3
+    note: >-
+      The tie-out also reads the orders in the trash.
+  - version: 3
     fixes: money
     note: >-
       An order that is collected in another country than that of its address got that country's tax. It now gets the tax that the shop has

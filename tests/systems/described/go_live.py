@@ -8,6 +8,7 @@ from typing import Any
 from kit import Answer, Integration, Node, Request, money
 from order_sources import to_text
 from test_woocommerce import order as build_usual_order
+from test_woocommerce import select_by_status
 
 from tests.systems.company import set_key
 
@@ -66,7 +67,8 @@ class Shop:
             return refunds
         if request.path != "/orders":
             return [refund for refund in refunds if request.path == f"/orders/{refund['parent_id']}/refunds"]
-        found = [order for order in self.orders if order["date_modified_gmt"] > request.query["modified_after"]]
+        found = select_by_status(self.orders, request.query)
+        found = [order for order in found if order["date_modified_gmt"] > request.query["modified_after"]]
         found.sort(key=lambda order: order["id" if request.query["orderby"] == "id" else "date_modified_gmt"])
         return Answer(200, found, {"X-WP-Total": len(found), "X-WP-TotalPages": 1})
 

@@ -12,6 +12,7 @@ import pytest
 from kit import Answer, Integration, Node, Refused, Server, parse_json
 from test_figures_erps import XeroWithReports
 from test_figures_sources import Stripe as StripeWithLines
+from test_woocommerce import select_by_status
 
 from tests.systems.company import overlay, set_key
 
@@ -59,7 +60,7 @@ class Shop:
     def handle(self, request):
         if "/settings/" in request.path:
             return {"value": "2"}
-        rows = list(self.orders.values())
+        rows = select_by_status(self.orders.values(), request.query)
         if request.path.endswith("/refunds"):
             own = request.path.split("/")[-2]
             rows = [refund for key, refund in self.refunds.items() if own == str(key) or not own.isdigit()]

@@ -217,8 +217,10 @@ class WooCommerce(woocommerce.WooCommerce):
             return [one for one in self.refunds if str(one["id"]) in query["include"].split(",")][: int(query["per_page"])]
         if request.path != "/orders":
             return super().handle(request)
-        assert query.keys() <= woocommerce.PARAMETERS | {"offset"} and (query["orderby"], query["order"]) == ("id", "asc")
-        found = [one for one in self.orders if one["date_modified_gmt"] > query["modified_after"]]
+        assert query.keys() <= woocommerce.PARAMETERS | {"offset", "status"}
+        assert (query["orderby"], query["order"]) == ("id", "asc")
+        found = woocommerce.select_by_status(self.orders, query)
+        found = [one for one in found if one["date_modified_gmt"] > query["modified_after"]]
         page = found[int(query["offset"]) :][: int(query["per_page"])]
         page = [{name: one[name] for name in query["_fields"].split(",")} for one in page]
         # The package lacks the times in UTC, and the members of an order's refunds.
@@ -285,6 +287,19 @@ def test_woocommerce_does_not_call_an_order_paid_that_was_shipped_on_account(woo
     woocommerce_shop.orders = [woocommerce_order(1, payment_method="bacs"), shipped_later]
     sales = read_figures(woocommerce_shop.integration, "woocommerce")["sales"]
     assert [list_amounts(sale["payments"], "via") for sale in sales] == [[], [("bank", Decimal("126.95"))]]
+
+
+def test_woocommerce_states_the_orders_in_its_trash(woocommerce_shop):
+    odd = woocommerce_order(1, status="trash", payment_method="unknown", refunds=[{"id": 8}])
+    cart = woocommerce_order(3, status="trash", date_paid_gmt=None, date_completed_gmt=None)
+    woocommerce_shop.orders = [odd, woocommerce_order(2), cart, *(woocommerce_order(n, status="trash") for n in range(4, 105))]
+    figures = read_figures(woocommerce_shop.integration, "woocommerce")
+    assert [(int(one["number"]), one.get("trashed")) for one in figures["sales"]] == [
+        (2, None),
+        *((number, True) for number in (1, *range(3, 105))),
+    ]
+    assert figures["sales"][1]["total"] == money("126.95") and figures["sales"][2]["payments"] == []
+    assert len(figures["limits"]) == len({*figures["limits"]})
 
 
 def test_woocommerce_skips_no_order_when_others_are_deleted(woocommerce_shop):

@@ -87,6 +87,12 @@ def order(number, **more):
     } | more
 
 
+def select_by_status(orders, query):
+    """The status `any`, which is the default, leaves out the trash."""
+    status = query.get("status", "any")
+    return [one for one in orders if (one["status"] != "trash" if status == "any" else one["status"] == status)]
+
+
 class WooCommerce:
     def __init__(self):
         self.orders, self.answer = [], None
@@ -110,7 +116,9 @@ class WooCommerce:
         query = request.query
         assert request.path == "/orders" and query.keys() <= PARAMETERS and query["orderby"] == "modified"
         assert query["dates_are_gmt"] == "true" and not query.get("modified_after", "").endswith("Z")
-        found = [one for one in self.orders if one["date_modified_gmt"] > query.get("modified_after", "")]
+        found = [
+            one for one in select_by_status(self.orders, query) if one["date_modified_gmt"] > query.get("modified_after", "")
+        ]
         found = [one for one in found if str(one["id"]) not in query.get("exclude", "").split(",")]
         found.sort(key=lambda one: (one["date_modified_gmt"], one["id"]), reverse=query["order"] == "desc")
         size = int(query["per_page"])

@@ -5,7 +5,7 @@ functions:
     returns: [text]
     let:
       left_out: >-
-        'Carts, orders in the trash, and unpaid orders that are pending or failed in WooCommerce are left out. '
+        'Carts, deleted orders, and unpaid orders that are pending or failed in WooCommerce are left out. '
         + 'So are the test orders of WooPayments; other gateways do not mark theirs.'
       paid: >-
         'WooCommerce does not record how much was paid. The total of a paid order counts as its payment, '
@@ -29,7 +29,7 @@ functions:
     takes: {order: map}
     returns: bool
     is: >-
-      (order.date_paid_gmt != null || default(lookup('woocommerce_statuses', order.status, 'stage'), '') != 'none')
+      (order.date_paid_gmt != null || order.status == 'trash' || default(lookup('woocommerce_statuses', order.status, 'stage'), '') != 'none')
       && !order.meta_data.exists(one, one.key == '_wcpay_mode' && one.value == 'test')
 
   # Where the money of an order arrives; null if the table lacks its method.
@@ -124,7 +124,7 @@ functions:
       placed_at: "order.date_created_gmt + 'Z'"
       # The privacy eraser overwrites the names, and marks the order (WC_Privacy_Erasers::remove_order_personal_data).
       is_erased: "order.meta_data.exists(one, one.key == '_anonymized' && one.value == 'yes')"
-      stage: "lookup('woocommerce_statuses', order.status, 'stage')"
+      stage: "order.status == 'trash' ? '' : lookup('woocommerce_statuses', order.status, 'stage')"
       shipped_at: "order.date_completed_gmt != null ? order.date_completed_gmt + 'Z' : stage == 'shipped' ? order.date_modified_gmt + 'Z' : null"
       lines: "order.line_items + order.shipping_lines + order.fee_lines"
       gap: "round(sum(lines.map(line, dec(line.total))) + dec(order.total_tax) - dec(order.total), places)"
@@ -140,6 +140,7 @@ functions:
       country: "coalesce(woocommerce_tax_country(order), or_null(order.shipping.country), or_null(order.billing.country), null)"
       placed_at: placed_at
       shipped_at: shipped_at
+      trashed?: "order.status == 'trash' ? true : null"
       cancelled_at: "stage == 'cancelled' ? order.date_modified_gmt + 'Z' : null"
       total: "money(dec(order.total) + redeemed, currency)"
       taxes: taxes

@@ -8,7 +8,7 @@ cases:
       - {step: decimals, answer: {body: {value: "2"}}}
       - request: {path: /orders, query: {modified_after: "2025-10-31T22:59:59", offset: "0"}}
         answer: {headers: {x-wp-total: "0"}, body: []}
-    result: {sales: [], next: null}
+    result: {sales: [], next: {status: trash, offset: 0}}
 
   - name: a page that does not join the one before is refused
     operation: read_figures

@@ -2,6 +2,7 @@
 # It needs WooCommerce 9.0, which lists the refunds of all orders at /refunds. A page has 100 orders, and one more request reads their refunds.
 #
 # The parameters are those of class-wc-rest-crud-controller.php and class-wc-rest-refunds-controller.php in github.com/woocommerce/woocommerce.
+# The status `any` leaves out the trash, and overrides any other that is named with it (class-wc-rest-orders-controller.php).
 # An order's names and types are validated with @woocommerce/data (tests/systems/described/test_figures_sources.py). Compared with orders and
 # refunds as WooCommerce 10.5 returned them, and with recordings in github.com/NangoHQ/integration-templates.
 # Not checked: these requests with a real shop, and what plugins change.
@@ -14,6 +15,7 @@ operations:
     path: /orders
     query:
       modified_after: "format_time(timestamp(input.since) - duration('1s'), '%Y-%m-%dT%H:%M:%S')"
+      status: input.status
       dates_are_gmt: "'true'"
       orderby: "'id'"
       order: "'asc'"
@@ -38,6 +40,7 @@ operations:
       - {when: "status in [200, 400, 403]", is: failed, detail: "default(body.message, 'the answer is no list of refunds')"}
 
   # The shop cannot start a page after an id. An order that is deleted meanwhile moves the later ones up, so pages overlap by five.
+  # The trash is read last. Nothing in it stops the tie-out.
   read_figures:
     input: figures_request
     returns: figures_page
@@ -48,18 +51,21 @@ operations:
         with: {name: "'woocommerce_price_num_decimals'"}
         result: int(result.value)
       place: {result: "default(input.cursor, {'offset': 0, 'last_id': 0, 'decimals': steps.decimals})"}
+      status: {result: "default(steps.place.status, 'any')"}
       page:
         call: list_stated_orders
-        with: {since: "timestamp(input.from + 'T00:00:00', input.zone)", offset: steps.place.offset}
+        with: {since: "timestamp(input.from + 'T00:00:00', input.zone)", status: steps.status, offset: steps.place.offset}
         expect:
           - that: "steps.place.offset == 0 || size(result.orders) > 0 && result.orders[0].id <= steps.place.last_id"
             else: "'orders were deleted while they were read: run the tie-out again'"
       orders: {result: "steps.page.orders.filter(order, order.id > steps.place.last_id && woocommerce_is_stated(order))"}
       unknown:
+        when: "steps.status == 'any'"
         result:
           statuses: "distinct(steps.orders.map(order, default(table('woocommerce_statuses', order.status), null) == null, order.status))"
           methods: "distinct(steps.orders.map(order, order.date_paid_gmt != null && woocommerce_stated_route(order) == null, order.payment_method))"
       known:
+        when: "steps.status == 'any'"
         expect:
           - that: "size(steps.unknown.statuses) == 0"
             else: "'add these statuses to tables/woocommerce_statuses.csv: ' + steps.unknown.statuses.join(', ')"
@@ -70,7 +76,7 @@ operations:
         call: list_stated_refunds
         with: {ids: item}
         expect:
-          - that: "size(result.refunds) == size(item.split(','))"
+          - that: "steps.status == 'trash' || size(result.refunds) == size(item.split(','))"
             else: "'the shop did not list all refunds that its orders name: run the tie-out again'"
         result: result.refunds
       refunds: {result: "index_by(flatten(steps.batches), 'parent_id')"}
@@ -80,7 +86,8 @@ operations:
         result: "woocommerce_stated_sale(item, default(steps.refunds[string(item.id)], []), steps.place.decimals)"
     result:
       sales: steps.sales
-      limits: "steps.place.offset == 0 ? woocommerce_figures_limits() : []"
+      limits: "steps.place.offset == 0 && steps.status == 'any' ? woocommerce_figures_limits() : []"
       next: >-
-        !steps.page.more ? null : {'offset': steps.place.offset + 95, 'decimals': steps.place.decimals,
-        'last_id': math.greatest(steps.place.last_id, default(last(steps.page.orders).id, 0))}
+        steps.page.more
+        ? merge(steps.place, {'offset': steps.place.offset + 95, 'last_id': math.greatest(steps.place.last_id, default(last(steps.page.orders).id, 0))})
+        : steps.status == 'any' ? merge(steps.place, {'status': 'trash', 'offset': 0, 'last_id': 0}) : null
