@@ -31,6 +31,9 @@ hooks:
 changes:
   - version: 3
     note: >-
+      Invoices and credit memos have the order's billing address. The tie-out names revenue on another account than those of the table's items.
+  - version: 3
+    note: >-
       The rows `disputes` and `exchange` of its table name the accounts for open chargebacks and for exchange differences. It takes a write-off
       back with a further invoice.
   - version: 3

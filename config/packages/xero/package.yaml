@@ -31,6 +31,10 @@ hooks:
 changes:
   - version: 3
     note: >-
+      The tie-out names an order's revenue on another account than the table's. If the hook `line_values` chooses accounts, add a row such as
+      `sales_books` for each. With subscriptions, `connectors check` asks for `gift_card_account`.
+  - version: 3
+    note: >-
       The rows `disputes` and `exchange` of its table name the accounts for open chargebacks and for exchange differences. It takes a write-off
       back with a further invoice.
   - version: 3

@@ -151,6 +151,34 @@ def test_xero_shows_what_a_clerk_has_booked(connect):
         books.read_figures()
 
 
+def list_misplaced(books, *ids):
+    entries = books.read_figures()["entries"]
+    return [
+        [(one["amount"]["amount"], one["account"], one["instead_of"]) for one in entries[id].get("misplaced") or []] for id in ids
+    ]
+
+
+def test_xero_states_the_revenue_of_an_order_that_is_not_on_the_account_of_the_table(connect):
+    books = connect("xero", fake := XeroWithReports())
+    fake.add("Accounts", {"Code": "260", "Name": "Other", "Type": "REVENUE", "Class": "REVENUE", "Status": "ACTIVE"})
+    references = ("hubspot-1", "hubspot-2", "summary-hubspot-1", "Consulting", "hubspot-3")
+    ids = [books.book("issue_invoice", reference, order=PLAIN)["id"] for reference in references]
+    for id in ids[1:]:
+        fake.find("Invoices", id)["LineItems"][0]["AccountCode"] = "260"
+    fake.void(ids[4])
+    moved = [(100, "260 Other", "200")]
+    assert list_misplaced(books, *ids) == [[], moved, moved, [], []]
+    books.integration.edit("tables/xero.csv", "\nshipping,", "\nsales_other,260,\nshipping,")
+    assert list_misplaced(books, ids[1]) == [[]]
+    lines = [{"AccountCode": "200", "LineAmount": 5}, {"AccountCode": "260", "LineAmount": -5}]
+    journal = fake.add("ManualJournals", {"Date": to_time(DAY), "Status": "POSTED", "Narration": "Moved", "JournalLines": lines})
+    assert list_revenue(books, journal["ManualJournalID"]) == [5, -5]
+
+
+def list_revenue(books, id):
+    return [line["amount"]["amount"] for line in books.read_figures()["entries"][id]["lines"] if line["account"] == "revenue"]
+
+
 def test_xero_names_the_scopes_that_it_lacks(connect):
     books = connect("xero", XeroWithReports())
     books.fake.has_scopes = False
@@ -168,7 +196,7 @@ def test_quickbooks_shows_what_its_connector_has_booked(connect):
     assert list_taxes(figures["entries"][ids[0]]) == {(20, "GB"): Decimal("251.73"), (5, "GB"): Decimal("0.39")}
     check_month(figures, AWKWARD, *ids)
     assert figures["clearing_before"] == [pounds("12.30")]
-    assert [request.method for request in books.server.requests] == ["GET"] * 20
+    assert [request.method for request in books.server.requests] == ["GET"] * 21
 
 
 def test_quickbooks_shows_what_a_clerk_has_booked(connect):
@@ -203,6 +231,26 @@ def test_quickbooks_shows_what_a_clerk_has_booked(connect):
         transfer: {"bank": 8, "clearing": -8},
     }
     assert entries[receipt]["references"] == ["Order 7"]
+
+
+def test_quickbooks_states_the_revenue_that_a_clerk_has_moved_to_another_item(connect):
+    books = connect("quickbooks", fake := QuickBooks())
+    for name in ("Sales", "Other"):
+        fake.add("Account", {"Id": name, "FullyQualifiedName": name, "AccountType": "Income"})
+    fake.rows["Item"][0]["IncomeAccountRef"] = {"value": "Sales"}
+    invoices = [books.book("issue_invoice", reference, order=PLAIN) for reference in "abcd"]
+    whole = {"reason": "Back", "parts": invoices[0]["parts"], "total": invoices[0]["total"], "apply": pounds(0)}
+    note = books.book("credit_invoice", "e", invoice_id=invoices[0]["id"], **whole)
+    _, older, moved, clerks = fake.rows["Invoice"]
+    for row in (older, moved, clerks, *fake.rows["CreditMemo"]):
+        item = {} if row is older else {"ItemRef": {"value": "99"}}
+        row["Line"][0]["SalesItemLineDetail"] |= item | {"ItemAccountRef": {"value": "Other"}}
+    del clerks["PrivateNote"]
+    stated = list_misplaced(books, *(one["id"] for one in (*invoices, note)))
+    assert stated == [[], [], [(100, "Other", "Sales")], [], [(-100, "Other", "Sales")]]
+    sides = [{"AccountRef": {"value": key}, "PostingType": side} for key, side in [("Sales", "Debit"), ("Other", "Credit")]]
+    entry = fake.add("JournalEntry", {"TxnDate": DAY, "Line": [{"Amount": 5, "JournalEntryLineDetail": one} for one in sides]})
+    assert list_revenue(books, entry["Id"]) == [5, -5]
 
 
 def test_quickbooks_loses_no_record_between_two_pages(connect):

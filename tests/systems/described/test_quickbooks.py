@@ -46,6 +46,12 @@ class TestQuickBooks(AccountingTests):
             company.issue(build_order(build_line(1, "100.00", "8.00", 8, "USD", country="US")))
         assert company.fake.read_books() == {}
 
+    def test_an_invoice_and_its_credit_memo_have_the_billing_address_of_the_order(self, company):
+        customer = PLAIN["customer"] | {"address": {"street": "2 New Road", "city": "Leeds", "country": "GB"}}
+        credit(company, company.issue(PLAIN | {"customer": customer}))
+        addresses = [row["BillAddr"] for kind in ("Invoice", "CreditMemo") for row in company.fake.rows[kind]]
+        assert addresses == [{"Line1": "2 New Road", "City": "Leeds", "Country": "GB"}] * 2
+
     def test_a_code_of_two_rates_gets_a_tax_line_for_each(self, company):
         company.integration.edit("tables/quickbooks_taxes.csv", "GB,0,home,0.0% Z", "GB,12,home,GST/PST")
         invoice = company.issue(build_order(build_line(1, "100.00", "12.00", 12), build_line(1, "10.00", "0.50", 5)))

@@ -5,12 +5,31 @@ from datetime import date, timedelta
 import pytest
 from accounting import ANNA, PLAIN, START, TODAY, AccountingTests, build_line, build_order, pounds, to_books
 from fake_xero import Xero, to_time
-from kit import Refused, money
+from kit import Integration, Refused, Server, money
 
 
 @pytest.fixture
 def fake():
     return Xero()
+
+
+def test_the_balances_of_subscribers_need_the_account_for_gift_cards(fake, tmp_path):
+    with Server(fake.handle) as server:
+        billing = Integration(tmp_path / "it", "stripe,xero", {"xero": server.url}, template="subscription")
+        customer = billing.call("xero", "ensure_customer", {"reference": "c", "customer": ANNA, "currency": "GBP"})["id"]
+        same = {"reference": "n", "customer_id": customer, "date": TODAY}
+        note = billing.call("xero", "issue_credit_note", same | {"order": PLAIN})
+        refund = same | {"credit_note_id": note["id"], "account": "gift_card", "amount": note["total"]}
+        with pytest.raises(Refused, match="xero.csv has no gift_card_account"):
+            billing.check("xero")
+        with pytest.raises(Refused, match="xero.csv has no gift_card_account"):
+            billing.call("xero", "book_refund", refund)
+        billing.edit("tables/xero.csv", "gift_card_account,,", "gift_card_account,835,")
+        account = fake.add("Accounts", {"Code": "835", "Type": "CURRLIAB", "Class": "LIABILITY", "Status": "ACTIVE"})
+        with pytest.raises(Refused, match="835 for gift_card_account to which payments are enabled"):
+            billing.check("xero")
+        account["EnablePaymentsToAccount"] = True
+        billing.check("xero")
 
 
 class TestXero(AccountingTests):

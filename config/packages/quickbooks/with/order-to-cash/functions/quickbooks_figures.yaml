@@ -24,6 +24,7 @@ functions:
         - "'QuickBooks does not list deleted documents. Its audit log shows them.'"
         - "'The older open items in QuickBooks are invoices and credit memos. Unapplied payments and journal entries are not among them.'"
         - "'A line of a sale counts as revenue if QuickBooks names no account for it, as it does not for the shipping field.'"
+        - "'Revenue accounts in QuickBooks are compared only on the documents that Syncline has written, with tables/quickbooks.csv as it is now.'"
       accounts: "missing.map(name, 'QuickBooks has no account for ' + name + ', so nothing counts as booked on it. Correct tables/quickbooks.csv.')"
       balance: "'The earlier balance of the clearing account is not known, because QuickBooks reports it only in the currency of the books.'"
     is: "always + accounts + (is_clearing_foreign ? [balance] : [])"
@@ -118,9 +119,24 @@ functions:
       payment: >-
         paid == 0 ? [] : [{'account': quickbooks_use(chart, default(row.DepositToAccountRef.value, chart.undeposited)),
         'amount': money(paid, currency)}, {'account': 'receivable', 'amount': money(-paid, currency), 'settles': row.Id}]
+      misplaced: "quickbooks_misplaced(row, chart, currency, -sign)"
     is: >-
-      [merge(head, {'kind': sign < 0 ? 'invoice' : 'credit_note', 'void': quickbooks_is_voided(row), 'lines': lines})]
+      [merge(head, {'kind': sign < 0 ? 'invoice' : 'credit_note', 'void': quickbooks_is_voided(row), 'lines': lines,
+      'misplaced': size(misplaced) == 0 ? null : misplaced})]
       + (paid == 0 ? [] : [merge(head, {'id': row.Id + '-payment', 'kind': 'other', 'lines': payment})])
+
+  # A line's item decides its account, and Syncline uses only the two of tables/quickbooks.csv. A line of those keeps an older account of its item.
+  quickbooks_misplaced:
+    takes: {row: map, chart: map, currency: text, sign: number}
+    returns: [misplaced_revenue]
+    let:
+      accounts: "distinct(chart.items.map(one, one.account in chart.income, one.account))"
+      lines: >-
+        size(accounts) == 0 || size(quickbooks_marks(default(row.PrivateNote, ''))) == 0 ? [] : quickbooks_sold(row)
+        .filter(line, line.item != '' && line.id in chart.income && !(line.id in accounts) && !chart.items.exists(one, one.id == line.item))
+    is: >-
+      index_by(lines, 'id').transformList(id, same, {'amount': money(sign * sum(same.map(line, line.amount)), currency), 'account': chart.income[id],
+      'instead_of': accounts.map(one, chart.income[one]).join(' or ')}).filter(one, one.amount != 0)
 
   # The lines of a sale, with those in its bundles. A discount is negative.
   quickbooks_sold:
@@ -131,7 +147,7 @@ functions:
         flatten(row.Line.map(line, default(line.GroupLineDetail.Line, [line]))).filter(line, has(line.SalesItemLineDetail) || has(line.DiscountLineDetail))
     is: >-
       lines.map(line, {'id': coalesce(line.SalesItemLineDetail.ItemAccountRef.value, line.DiscountLineDetail.DiscountAccountRef.value, ''),
-      'amount': has(line.DiscountLineDetail) ? -default(line.Amount, 0) : default(line.Amount, 0)})
+      'item': default(line.SalesItemLineDetail.ItemRef.value, ''), 'amount': has(line.DiscountLineDetail) ? -default(line.Amount, 0) : default(line.Amount, 0)})
 
   # Revenue is what the tax and the lines on other accounts leave of the total. It is split by tax if the taxed amounts add up to it.
   quickbooks_sale_lines:

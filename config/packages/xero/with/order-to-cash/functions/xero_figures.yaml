@@ -24,6 +24,7 @@ functions:
       always:
         - "'Xero is read by its documents. Bills, expense claims, payroll, tracked inventory and differences of exchange rates are left out.'"
         - "'A prepayment in Xero counts as money on the account of its customer, whatever account and tax its lines have.'"
+        - "'Revenue accounts in Xero are compared only on the invoices of orders and on daily summaries, with tables/xero.csv as it is now.'"
       accounts: "missing.map(name, 'Xero has no account for ' + name + ', so nothing counts as booked on it. Correct tables/xero.csv.')"
       journals: >-
         has_journals ? [] : ['Manual journals in Xero are left out, because the connection lacks the scope accounting.manualjournals.read.']
@@ -116,6 +117,26 @@ functions:
       split_receivable(money(-row.Total, row.CurrencyCode),
       allocations.map(one, !default(one.IsDeleted, false), {'amount': money(-one.Amount, row.CurrencyCode), 'settles': one.Invoice.InvoiceID}))
 
+  # True for the references that Syncline gives to the documents whose accounts tables/xero.csv decides. A credit note has those of its invoice.
+  xero_has_table_accounts:
+    takes: {reference: text}
+    returns: bool
+    is: "(systems_of('order-to-cash') + systems_of('subscription') + ['summary']).exists(name, reference.startsWith(company_prefix() + name + '-'))"
+
+  # A line does not say whether it is for shipping, so it may be on either account. One with an item has that item's account.
+  # Rows such as `sales_books` name the accounts that the hook `line_values` chooses.
+  xero_misplaced:
+    takes: {row: map, chart: map, sign: number}
+    returns: [misplaced_revenue]
+    let:
+      codes: "distinct(table('xero').map(one, one.name.matches('^(sales|shipping)(_|$)') && default(one.value, '') in chart.revenue, one.value))"
+      lines: >-
+        size(codes) == 0 || !xero_has_table_accounts(default(row.Reference, '')) ? [] : row.LineItems.filter(line, has(line.LineAmount)
+        && default(line.AccountCode, '') in chart.revenue && !(line.AccountCode in codes) && default(line.ItemCode, '') == '')
+    is: >-
+      index_by(lines, 'AccountCode').transformList(code, same, {'account': chart.revenue[code], 'instead_of': codes.map(one, chart.revenue[one]).join(' or '),
+      'amount': sum(same.map(line, xero_ledger_line(row, line, chart, row.CurrencyCode, sign, true)[0].amount))}).filter(one, one.amount != 0)
+
   xero_sale_entry:
     takes: {row: map, chart: map}
     returns: ledger_entry
@@ -125,6 +146,7 @@ functions:
       number: "is_credit ? default(row.CreditNoteNumber, '') : default(row.InvoiceNumber, '')"
       owed: "is_credit ? xero_credit_lines(row, default(row.Allocations, [])) : [{'account': 'receivable', 'amount': money(row.Total, row.CurrencyCode)}]"
       invoices: "distinct(owed.map(line, has(line.settles), line.settles))"
+      misplaced: "row.Status in ['AUTHORISED', 'PAID'] ? xero_misplaced(row, chart, is_credit ? -1 : 1) : []"
     is:
       id: id
       number: "coalesce(or_null(number), id)"
@@ -135,6 +157,7 @@ functions:
       references: "xero_references(row, number)"
       customer?: xero_party(row.Contact.Name)
       corrects?: "size(invoices) == 1 ? invoices[0] : null"
+      misplaced?: "size(misplaced) == 0 ? null : misplaced"
       lines: "owed + xero_ledger_lines(row, row.LineItems, chart, row.CurrencyCode, is_credit ? 1 : -1, true)"
 
   # A list of payments has the refunded credit note under `Invoice` (the example of getPayments). `Amount` is in that document's currency.

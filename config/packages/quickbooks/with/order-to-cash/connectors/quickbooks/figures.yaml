@@ -119,6 +119,8 @@ operations:
         with: {kind: item, where: "'Active in (true, false)'"}
         expect: [{that: "size(result.rows) < 1000", else: "'QuickBooks has 1,000 or more records of the kind ' + item + ', which is too many'"}]
         result: result.rows
+      names: {result: "['item', 'shipping_item'].map(name, default(lookup('quickbooks', name, 'value'), '')).filter(name, name != '')"}
+      items: {when: size(steps.names) > 0, call: query, with: {kind: "'Item'", where: "quickbooks_in('FullyQualifiedName', steps.names)"}}
       currency: {result: steps.preferences.CurrencyPrefs.HomeCurrency.value}
       named: {result: "list_named_accounts(table('quickbooks'))"}
       uses:
@@ -131,6 +133,8 @@ operations:
         is_us: "steps.country == 'US'"
         has_own_numbers: "default(steps.preferences.SalesFormsPrefs.CustomTxnNumbers, false)"
         uses: "index_by(steps.uses.filter(one, one.use != 'other'), 'id').transformMap(id, rows, rows[0].use)"
+        items: "default(steps.items.rows, []).map(row, has(row.IncomeAccountRef), {'id': row.Id, 'account': row.IncomeAccountRef.value})"
+        income: "index_by(steps.lists[0].filter(row, row.AccountType == 'Income'), 'Id').transformMap(id, rows, rows[0].FullyQualifiedName)"
         undeposited: "default(steps.lists[0].filter(row, default(row.AccountSubType, '') == 'UndepositedFunds')[0].Id, '')"
         taxes: "index_by(default(steps.lists[2], []), 'Id').transformMap(id, rows, quickbooks_ledger_tax(rows[0], steps.lists[1], steps.country))"
       clearing: "steps.uses.filter(one, one.use == 'clearing')"

@@ -97,6 +97,7 @@ operations:
         when: steps.is_invoice
         expect: [{that: "quickbooks_check_invoice_hooks(input.order) == ''", else: quickbooks_check_invoice_hooks(input.order)}]
       address: {result: "steps.is_invoice ? default(input.order.ship_to, null) : default(input.order.customer.address, null)"}
+      billed: {result: "default(input.order.customer.address.street, '') != '' ? {'BillAddr': quickbooks_address(input.order.customer.address)} : {}"}
       saved:
         call: save_document
         with:
@@ -104,7 +105,7 @@ operations:
           place: tax_place(input.order)
           lines: "input.order.lines.map(line, steps.is_invoice ? merge(line, {'values': line_values(line, input.order)}) : line)"
           members: >-
-            merge(steps.address == null ? {} : {'ShipAddr': quickbooks_address(steps.address)},
+            merge(merge(steps.billed, steps.address == null ? {} : {'ShipAddr': quickbooks_address(steps.address)}),
             steps.is_invoice ? quickbooks_invoice_members(input.order, input.date) : {'CustomerMemo': {'value': input.order.number}})
     result: steps.saved
 
@@ -119,6 +120,7 @@ operations:
           lines: "input.parts.map(part, merge(part, {'description': input.reason, 'quantity': 1}))"
           members:
             CustomerMemo: {value: "'For invoice ' + input.target.number"}
+            BillAddr?: "has(input.context.target.BillAddr) ? input.context.target.BillAddr.transformMap(field, text, field != 'Id', text) : null"
             ShipAddr?: "has(input.context.target.ShipAddr) ? input.context.target.ShipAddr.transformMap(field, text, field != 'Id', text) : null"
     result: steps.saved
 

@@ -29,6 +29,20 @@ checks:
         else: "'there is no expense account with the code ' + xero_setting('fees')"
     fix: Look up its code under Accounting, Chart of accounts, and correct tables/xero.csv.
 
+  account for the balances of subscribers:
+    when: "size(systems_of('subscription')) > 0 && system_for('receivables') == system_name()"
+    call: search
+    with: {kind: "'Accounts'"}
+    expect:
+      - {that: "xero_account('gift_card', {}).value != ''", else: "'tables/xero.csv has no gift_card_account'"}
+      - that: >-
+          result.rows.exists(row, default(row.Code, '') == xero_account('gift_card', {}).value && row.Status == 'ACTIVE'
+          && (row.Type == 'BANK' || default(row.EnablePaymentsToAccount, false)))
+        else: "'there is no account with the code ' + xero_account('gift_card', {}).value + ' for gift_card_account to which payments are enabled'"
+    fix: >-
+      A billing system's customer balances are booked as gift cards are. Add a liability account under Accounting, Chart of accounts, enable
+      payments to it, and write its code into tables/xero.csv as gift_card_account.
+
   tax rates:
     each: "table('xero_taxes')"
     call: search

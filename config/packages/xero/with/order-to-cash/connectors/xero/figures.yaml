@@ -105,6 +105,9 @@ operations:
       chart:
         currency: steps.organisation.currency
         uses: "index_by(steps.uses.filter(one, one.use != 'other'), 'code').transformMap(code, rows, rows[0].use)"
+        revenue: >-
+          index_by(steps.accounts.filter(row, has(row.Code) && xero_account_use(row, steps.named) == 'revenue'), 'Code')
+          .transformMap(code, rows, (code + ' ' + default(rows[0].Name, '')).trim())
         banks: "index_by(steps.uses.filter(one, one.currency != null), 'id').transformMap(id, rows, rows[0])"
         taxes: "index_by(steps.rates, 'TaxType').transformMap(code, rows, xero_ledger_tax(rows[0], steps.organisation.country))"
       clearing: "steps.uses.filter(one, one.use == 'clearing')"
