@@ -27,6 +27,9 @@ hooks:
 changes:
   - version: 3
     note: >-
+      An address that is corrected after the invoice reaches the sales order.
+  - version: 3
+    note: >-
       The rows `disputes` and `exchange` of its table name the accounts for open chargebacks and for exchange differences.
   - version: 3
     fixes: money

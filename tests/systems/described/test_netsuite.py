@@ -125,6 +125,13 @@ def test_an_order_is_booked_fulfilled_and_billed_with_its_tax_as_tax(call, fake,
     assert (after["open"], after["credited"], fake.stock) == (ORDER["total"], money("10.70"), {"4": 89, "5": 98})
 
 
+def test_a_corrected_address_replaces_that_of_the_sales_order(call, fake, customer):
+    sale = call("book_order", reference="A-1", customer_id=customer, order=ORDER)["id"]
+    call("correct_address", id=sale, customer_id=customer, order=ORDER | {"ship_to": {"street": "Kai 2", "country": "DE"}})
+    address = fake.records[sale]["shippingAddress"]
+    assert (address["addr1"], address["zip"], address["country"]) == ("Kai 2", "", {"id": "DE"})
+
+
 def test_netsuites_own_tax_is_credited_to_each_of_its_codes(call, fake, customer):
     line = {"sku": "WIDGET", "description": "Widget", "quantity": 10, "unit_price": money("80.00"), "net": money("800.00")}
     order = {"number": "A-1", "date": DAY, "customer": {"name": "ACME"}, "lines": [line], "total": money("800.00")}

@@ -51,6 +51,12 @@ functions:
     returns: money
     is: "round(price(netsuite_number(value), currency))"
 
+  # An update keeps the members that it does not name, so those that the new address lacks are cleared.
+  netsuite_new_address:
+    takes: {address: address, name: text}
+    returns: map
+    is: "merge({'addr1': '', 'addr2': '', 'city': '', 'state': '', 'zip': ''}, netsuite_address(address, name))"
+
   netsuite_address:
     takes: {address: address, name: text}
     returns: map

@@ -14,6 +14,7 @@ functions:
         - "'A transaction in NetSuite counts on its date, even if it is posted to another period. Revaluations of currencies are left out.'"
         - "'Tax in NetSuite is that of sales and credits. A journal entry on a tax account does not count as tax.'"
         - "'A customer deposit in NetSuite pays an invoice only once it is applied, and deferred revenue counts only once it is recognized.'"
+        - "'Revenue in NetSuite is read as one sum for each transaction, so revenue on a wrong income account, or moved between two, is not found.'"
         - "'NetSuite keeps the stock of a kit under the names of its components, and none of goods that a vendor ships directly.'"
       subsidiary: "netsuite_setting('subsidiary')"
       scope: "subsidiary == '' ? [] : ['Only the subsidiary with the internal id ' + subsidiary + ' is read in NetSuite.']"

@@ -29,6 +29,22 @@ operations:
       compared: {call: compare_booking, with: {wanted: steps.request, bookings: [steps.order]}}
     result: {id: steps.order.id, number: steps.order.number}
 
+  # A fulfilment takes the address that its sales order has when it is made.
+  correct_address:
+    steps:
+      buyer: {result: input.order.customer}
+      shipped_to: {result: "coalesce(input.order.ship_to, steps.buyer.address, null)"}
+      corrected:
+        when: steps.shipped_to != null
+        call: update_record
+        with:
+          type: "'salesOrder'"
+          id: input.id
+          values:
+            billingAddress?: "has(steps.buyer.address) ? netsuite_new_address(steps.buyer.address, steps.buyer.name) : null"
+            shippingAddress: "netsuite_new_address(steps.shipped_to, steps.buyer.name)"
+    expect: []                                        # it books no amount
+
   # An item fulfilment of all that nobody has fulfilled yet.
   deliver_order:
     steps:
