@@ -56,6 +56,11 @@ hooks:
 changes:
   - version: 3
     note: >-
+      It books returned transfers, and gives open shipments and a sale's invoice a corrected address. It defers credits that name no product.
+      The tie-out finds revenue on a wrong account, and compares deferred revenue. With `subscription`, `connectors check` asks for
+      `gift_card_account`.
+  - version: 3
+    note: >-
       The rows `disputes_account` and `exchange_account` of its table name the accounts for open chargebacks and for exchange differences. It
       takes a write-off back with a further invoice.
   - version: 3

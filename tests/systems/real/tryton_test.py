@@ -509,3 +509,150 @@ def test_only_an_identifier_that_is_a_tax_id_tells_namesakes_apart(books):
     assert books.ensure_customer(tax_id="CHE-111.111.111", **firm) == str(numbered)
     firm["name"] = "Other Twin AG"
     assert books.ensure_customer(tax_id="CHE-222.222.222", **firm) != books.ensure_customer(tax_id="CHE-333.333.333", **firm)
+
+
+def read_entries(books, **more):
+    """Returns today's entries by their ids, without those that have not changed `since`."""
+    request, entries = {"from": str(TODAY), "until": str(TODAY), "zone": "UTC"} | more, {}
+    page = books.call("read_figures", **request)
+    while page["next"]["list"] == "entries":
+        page = books.call("read_figures", cursor=page["next"], **request)
+        entries |= {entry["id"]: entry for entry in page["entries"]}
+    return entries
+
+
+@contextmanager
+def allow_returns(books):
+    user, group = books.find("res.user", login="syncline"), books.find("res.group", name="Accounting Administration")
+    action = books.find("ir.action.wizard", wiz_name="account.move.reconcile_lines")
+    books.erp.call("ir.action.wizard", "write", [action], {"groups": [["add", [group]]]})
+    books.erp.call("res.user", "write", [user], {"groups": [["add", [group]]]})
+    try:
+        yield
+    finally:
+        books.erp.call("res.user", "write", [user], {"groups": [["remove", [group]]]})
+
+
+@pytest.mark.parametrize(("amount", "currency"), [("19.00", "EUR"), ("119.00", "EUR"), ("119.00", "USD")])
+def test_a_returned_transfer_is_an_entry_of_its_own_that_settles_its_receipt(books, amount, currency):
+    invoice, payment, reference = books.invoice(make_simple_order(currency)), make_reference(), make_reference()
+    back = {"payment": payment, "invoice_id": invoice["id"], "customer_id": books.customer, "amount": money(amount, currency)}
+    with books.expect_changes(currency), allow_returns(books):
+        books.pay(invoice, amount, reference=payment)
+        returned = books.post("book_return", reference=reference, **back)["id"]
+        with pytest.raises(Refused, match="reconciled the move .* with something else"):
+            books.post("book_return", **back)
+    assert books.call("read_invoice", id=invoice["id"])["open"] == invoice["total"]
+    entries = read_entries(books)
+    pair = [entries[str(books.find("account.move", description=payment))], entries[returned]]
+    assert (pair[1]["kind"], pair[1]["references"], pair[1].get("corrects")) == ("other", [reference], None)
+    assert {line["account"]: line["amount"]["amount"] for line in pair[1]["lines"]} == {
+        "bank": -Decimal(amount),
+        "receivable": Decimal(amount),
+    }
+    first, second = (line for entry in pair for line in entry["lines"] if line["account"] == "receivable")
+    assert first["group"] == second["group"] and not first.get("settles") and not second.get("settles")
+    books.pay(invoice, "119.00")
+    assert books.read("account.invoice", invoice["id"], "state")["state"] == "paid"
+
+
+def test_a_transfer_of_a_closed_period_is_returned_on_a_later_day(books):
+    day, payment = f"{TODAY.year - 1}-01-15", make_reference()
+    invoice = books.invoice(make_simple_order(), date=day)
+    books.pay(invoice, "119.00", reference=payment, date=day)
+    period = books.read("account.move", books.find("account.move", description=payment), "period")["period"]
+    books.erp.call("account.period", "close", [period])
+    back = {"payment": payment, "invoice_id": invoice["id"], "customer_id": books.customer, "amount": money("119.00")}
+    with pytest.raises(Refused, match="may not run Reconcile Lines"):
+        books.post("book_return", **back)
+    with allow_returns(books):
+        with pytest.raises(Refused, match="no open period"):
+            books.post("book_return", date=day, **back)
+        assert books.read("account.invoice", invoice["id"], "state")["state"] == "paid"
+        with books.expect_changes(receivables=119, bank=-119):
+            returned = books.post("book_return", **back)["id"]
+    assert books.read("account.move", returned, "date")["date"] == str(TODAY)
+    assert books.call("read_invoice", id=invoice["id"])["open"] == invoice["total"]
+
+
+def read_shipments(books, sale):
+    rows = books.read("sale.sale", sale, "shipments.state", "shipments.delivery_address.street")["shipments."]
+    return sorted((row["state"], row["delivery_address."]["street"]) for row in rows)
+
+
+def make_order_for(street):
+    address = {"street": street, "city": "Kiel", "country": "DE"}
+    return make_simple_order(customer={"name": "Anna Berger", "address": address}, ship_to=address)
+
+
+def test_a_corrected_address_reaches_open_shipments_and_the_invoice(books):
+    order = make_order_for("Typo 1")
+    sale = books.book(order)
+    corrected = {"id": sale, "customer_id": books.customer, "order": make_order_for("Right 1") | {"number": order["number"]}}
+    invoice = books.invoice(corrected["order"], sales_order_id=sale)
+    assert books.read("account.invoice", invoice["id"], "invoice_address.street")["invoice_address."]["street"] == "Right 1"
+    books.erp.call("stock.shipment.out", "assign_try", books.read("sale.sale", sale, "shipments")["shipments"])
+    books.call_twice("correct_address", **corrected)
+    assert read_shipments(books, sale) == [("assigned", "Right 1")]
+    books.erp.call("stock.shipment.out", "wait", books.read("sale.sale", sale, "shipments")["shipments"])
+    books.call("deliver_goods", id=sale, date=str(TODAY), goods=[{"sku": "MUG", "quantity": 1}])
+    assert read_shipments(books, sale) == [("done", "Right 1"), ("waiting", "Right 1")]
+    back_order = max(books.read("sale.sale", sale, "shipments")["shipments"])
+    for button in ("assign_try", "pick"):
+        books.erp.call("stock.shipment.out", button, [back_order])
+    with pytest.raises(Refused, match="picked already"):
+        books.call("correct_address", **corrected | {"order": make_order_for("Late 1")})
+
+
+def test_a_customer_who_has_moved_keeps_the_old_address_on_the_old_documents(books):
+    orders = {street: make_order_for(street) for street in ("Old 1", "New 2")}
+    sales = {street: books.book(order) for street, order in orders.items()}
+    for street, sale in sales.items():
+        invoice = books.invoice(orders[street], sales_order_id=sale)
+        assert books.read("account.invoice", invoice["id"], "invoice_address.street")["invoice_address."]["street"] == street
+        assert read_shipments(books, sale) == [("waiting", street)]
+
+
+def test_revenue_on_another_account_than_that_of_its_category_is_misplaced(books):
+    def write_by_hand(quantity, **line):
+        values = {"account": services, "quantity": quantity, "unit_price": "40.00", "currency": model["currency"]} | line
+        invoice = books.add("account.invoice", type="out", lines=[["create", [values]]], **model)
+        books.erp.call("account.invoice", "post", [invoice])
+        return str(books.read("account.invoice", invoice, "move")["move"])
+
+    def list_misplaced(**more):
+        return {id: entry["misplaced"] for id, entry in read_entries(books, **more).items() if entry.get("misplaced")}
+
+    goods, services = (books.find("account.account", code=code) for code in ("4.1.1", "4.1.2"))
+    ours = books.invoice(make_order(("MUG", 3, "100.00", "19.00", 19), (None, 1, "-5.00", "-0.95", 19)))
+    books.credit(ours, ours["parts"], "113.05")
+    model = books.read("account.invoice", ours["id"], "party", "invoice_address", "account", "journal", "currency")
+    del model["id"]
+    course = books.read("product.product", books.find("product.product", code="COURSE"), "default_uom", "template")
+    product = {"product": course["id"], "unit": course["default_uom"]}
+    product["taxes"] = [["add", [books.find("account.tax", name="USt 0 %")]]]
+    write_by_hand(1)
+    write_by_hand(1, account=goods, **product)
+    assert list_misplaced() == {}
+
+    wrong, credit = write_by_hand(1, **product), write_by_hand(-1, **product)
+    names = {
+        key: books.read("account.account", id, "rec_name")["rec_name"]
+        for key, id in (("account", services), ("instead_of", goods))
+    }
+    assert list_misplaced() == {wrong: [names | {"amount": money("40.00")}], credit: [names | {"amount": money("-40.00")}]}
+    with books.integration.adapt("tryton", hooks={"line_values": {"account": str(services)}}):
+        assert list_misplaced() == {}
+
+    lines = [{"account": goods, "debit": "7.00", "credit": "0"}, {"account": services, "debit": "0", "credit": "7.00"}]
+    place = books.read("account.move", wrong, "journal", "period", "date")
+    move = books.add("account.move", lines=[["create", lines]], **{name: place[name] for name in ("journal", "period", "date")})
+    moved = read_entries(books)[str(move)]["lines"]
+    assert sorted((line["account"], line["amount"]["amount"]) for line in moved) == [("revenue", -7), ("revenue", 7)]
+
+    # The invoices of a product that gets another category were right when they were written.
+    category = books.add("product.category", name="Courses", accounting=True, account_revenue=services)
+    books.erp.call("product.template", "write", [course["template"]], {"account_category": category})
+    edited = books.read("product.template", course["template"], "write_date")["write_date"]
+    assert list_misplaced() == {}
+    assert wrong in read_entries(books, since=edited.replace(" ", "T") + "Z")

@@ -133,3 +133,7 @@ functions:
     let:
       line: "'debit credit amount_second_currency second_currency.code ' + tryton_fields('move.lines.', 'account.type.expense account.type.receivable tax_lines')"
     is: "'company.currency.code ' + tryton_fields('payment_lines.', line) + ' ' + tryton_fields('reconciliation_lines.', line)"
+
+  tryton_rate_fields:
+    returns: text
+    is: "'currency.code ' + tryton_fields('lines_to_pay.', 'debit credit amount_second_currency')"

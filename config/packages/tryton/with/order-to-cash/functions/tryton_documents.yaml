@@ -31,6 +31,14 @@ functions:
       ['street', 'postal_code', 'city'].all(name, default(row[name], '').lower() == default(wanted[name], '').lower())
       && default(row.country.code, '') == default(address.country, '').upper() && or_null(row.party_name) == tryton_addressee(address, party_name)
 
+  # True if the order's address was corrected after its sale was confirmed. One that Tryton marks for invoices, or a hook has chosen, stays.
+  tryton_has_moved:
+    takes: {sale: map, order: order}
+    returns: bool
+    is: >-
+      has(order.customer.address) && default(sale.invoice_party, null) == null && !tryton_is_set(default(sale.invoice_address.invoice, true))
+      && !tryton_is_address(sale.invoice_address, merge(order.customer.address, {'name': null}), null) && !('invoice_address' in sales_order_values(order))
+
   tryton_comment:
     takes: {order: order}
     returns?: text
@@ -299,6 +307,15 @@ functions:
     is: >-
       line.second_currency == null ? tryton_money(tryton_number(line.debit) - tryton_number(line.credit), currency)
       : tryton_money(line.amount_second_currency, line.second_currency.code)
+
+  # What a unit of a posted document's currency is in the company's.
+  tryton_booked_rate:
+    takes: {document: map}
+    returns: number
+    let:
+      own: "sum(document.lines_to_pay.map(line, tryton_number(line.debit) - tryton_number(line.credit)))"
+      foreign: "sum(document.lines_to_pay.map(line, tryton_number(default(line.amount_second_currency, 0))))"
+    is: "own == 0 || foreign == 0 ? 1 : round(own / foreign, 14)"
 
   tryton_like:
     takes: {field: text, text?: text}

@@ -25,13 +25,15 @@ functions:
     is: "sum(rows.map(row, tryton_number(row.debit) + tryton_number(row.credit)))"
 
   # A payment that is taken off its invoice keeps its time of change. It is not reconciled then, so open lines count as changed.
+  # So does the invoice of a product that was edited, since that may have another category now.
   tryton_changed_moves:
     takes: {since: text, debts: [number]}
     returns: list
     let:
       time: tryton_write_time(since)
+      of_invoices: "['origin.write_date', 'origin.lines.product.template.write_date'].map(name, [name, '>=', time, 'account.invoice'])"
     is: >-
-      ['OR', ['origin.write_date', '>=', time, 'account.invoice'], ['lines', 'where', [['account', 'in', debts], ['reconciliation', '=', null]]]]
+      ['OR', ['lines', 'where', [['account', 'in', debts], ['reconciliation', '=', null]]]] + of_invoices
       + ['create_date', 'write_date', 'lines.create_date', 'lines.write_date', 'lines.party.write_date'].map(name, [name, '>=', time])
 
   # In the web client, which is served beside the API.
@@ -40,9 +42,85 @@ functions:
     returns: text
     is: "'/#{path}/model/' + model + '/' + string(id)"
 
+  # A move between revenue and deferred revenue is a deferral instead.
+  tryton_is_entry:
+    takes: {move: map, chart: map}
+    returns: bool
+    let:
+      kinds: "move.lines.map(line, string(line.account) in chart.kinds, chart.kinds[string(line.account)])"
+    is: "kinds.exists(kind, kind != 'revenue') || size(kinds) > 0 && move.lines.all(line, line.account != chart.deferred)"
+
+  tryton_origin_ids:
+    takes: {moves: list, model: text}
+    returns: [number]
+    is: "distinct(moves.map(move, default(move.origin, '').startsWith(model + ','), int(move.origin.split(',')[1])))"
+
+  # Tryton defers in the company's currency, and billing states the document's.
+  tryton_deferral:
+    takes: {move: map, document?: map, chart: map}
+    returns: ledger_deferral
+    let:
+      amount: "sum(move.lines.map(line, line.account == chart.deferred, tryton_number(line.credit) - tryton_number(line.debit)))"
+      references: "document == null ? [move.description] : [document.reference] + document.origin_invoices.map(one, one.reference)"
+    is:
+      id: string(move.id)
+      number: "default(move.number, 'draft ' + string(move.id))"
+      link: "tryton_link('account.move', move.id)"
+      day: tryton_to_date(move.date)
+      references: "references.filter(text, text != null)"
+      amount: "document == null ? tryton_money(amount, chart.currency) : tryton_money(amount / tryton_booked_rate(document), document.currency.code)"
+
+  # The revenue account of a category (`get_account` in account_product/product.py), and when that was last `changed`.
+  tryton_category_rule:
+    takes: {category: map, by_id: map}
+    returns: map
+    let:
+      second: "tryton_is_set(category.account_parent) ? by_id[string(category.parent)][0] : category"
+      third: "tryton_is_set(second.account_parent) ? by_id[string(second.parent)][0] : second"
+      owner: "tryton_is_set(third.account_parent) ? by_id[string(third.parent)][0] : third"
+      is_known: "!tryton_is_set(owner.account_parent) && owner.account_revenue != null && owner.account_revenue.replaced_by == null"
+    is:
+      id: category.id
+      account: "is_known ? owner.account_revenue.id : 0"
+      name: "default(owner.account_revenue.rec_name, '')"
+      changed: "math.greatest([category, second, third, owner].map(one, one.write_date == null ? '' : tryton_to_time(one.write_date)))"
+
+  # Each revenue account with its `categories`.
+  tryton_revenue_rules:
+    takes: {categories: list}
+    returns: list
+    let:
+      by_id: "index_by(categories, 'id')"
+      rules: "categories.map(one, tryton_category_rule(one, by_id)).filter(rule, rule.account != 0)"
+    is: >-
+      index_by(rules, 'account').transformList(account, same, {'account': same[0].account, 'name': same[0].name,
+      'categories': same.map(rule, rule.id), 'changed': math.greatest(same.map(rule, rule.changed))})
+
+  tryton_stray_domain:
+    takes: {rules: list}
+    returns: list
+    is: >-
+      [['invoice.type', '=', 'out'], ['invoice.company', '=', tryton_company()],
+       ['OR'] + rules.map(rule, [['product.template.account_category', 'in', rule.categories], ['account', '!=', rule.account]])]
+
+  # Nothing says which account was right for a line that is older than the last edit of its product or category. A credit has the
+  # account of its origin, or one of our table.
+  tryton_misplaced:
+    takes: {line: map, chart: map}
+    returns: list
+    let:
+      invoice: "merge(line['invoice.'], {'cancel_move': line['invoice.']['cancel_move.']})"
+      rule: "chart.revenue.filter(one, line['product.'].account_category in one.categories)[0]"
+      written: "line['product.']['template.'].write_date"
+      amount: "tryton_money(line.amount, invoice['currency.'].code)"
+      is_right: >-
+        tryton_to_time(default(line['origin.'].create_date, line.create_date)) <= math.greatest(rule.changed, written == null ? '' : tryton_to_time(written))
+        || tryton_standing(invoice) == 'cancelled' || amount == 0 || amount < 0 && line['account.'].code in chart.for_credits
+    is: "is_right ? [] : [{'move': invoice.move, 'amount': amount, 'account': line['account.'].rec_name, 'instead_of': rule.name}]"
+
   # A move that cancels another has that one as its origin (Move.cancel).
   tryton_entry:
-    takes: {move: map, invoice?: map, chart: map}
+    takes: {move: map, invoice?: map, strays: list, chart: map}
     returns: ledger_entry
     let:
       lines: "move.lines.map(line, tryton_entry_line(line, chart))"
@@ -65,6 +143,7 @@ functions:
       corrects: "is_credit && size(invoice.origin_invoices) > 0 ? string(invoice.origin_invoices[0].move) : cancelled"
       turnover: "tryton_turnover(move.lines.filter(line, default(chart.kinds[string(line.account)], '') == 'receivable'))"
       kept_for?: "cel.bind(holders, flatten(move.lines.map(line, default(chart.holders[string(line.account)], []))), size(holders) == 0 ? null : holders)"
+      misplaced?: "size(strays) == 0 ? null : strays.map(one, {'amount': one.amount, 'account': one.account, 'instead_of': one.instead_of})"
       lines: lines
 
   tryton_entry_line:

@@ -12,3 +12,13 @@ functions:
       of_invoice: "['number', 'type', 'alternative_payees', 'invoice_date', 'accounting_date', 'payment_term_date', 'taxes', 'payment_lines']"
       of_line: "['type', 'product', 'quantity', 'unit', 'unit_price', 'taxes', 'currency', 'party', 'company', 'sale', 'invoice']"
     is: "check_document_hooks(hook, values, of_both + (hook == 'invoice_values' ? of_invoice : of_sale), order.lines.map(line, line_values(line, order)), of_line)"
+
+  # True if `line_values` gives the line of a sample order an account, or cannot be computed for it.
+  tryton_hooks_accounts:
+    takes: {currency: text}
+    returns: bool
+    let:
+      one: "money(1, currency)"
+      line: {sku: "'1'", description: "'1'", quantity: 1, unit_price: one, net: one}
+      order: {number: "'1'", date: "'2000-01-01'", customer: {name: "'1'"}, lines: [line], total: one}
+    is: "default('account' in line_values(line, order), true)"

@@ -13,9 +13,10 @@ operations:
       list: {result: "default(input.cursor.list, '')"}
       chart: {when: "steps.list == ''", call: read_chart, with: input}
       entries: {when: "steps.list == 'entries'", call: list_entries, with: input}
+      deferrals: {when: "steps.list == 'deferrals'", call: list_deferrals, with: input}
       stock: {when: "steps.list == 'stock'", call: list_stock_moves, with: input}
       rest: {when: "steps.list in ['services', 'invoices', 'lines']", call: list_older, with: input}
-    result: "coalesce(steps.chart, steps.entries, steps.stock, steps.rest)"
+    result: "coalesce(steps.chart, steps.entries, steps.deferrals, steps.stock, steps.rest)"
 
   read_chart:
     steps:
@@ -23,9 +24,25 @@ operations:
         call: read
         with: {model: "'company.company'", id: tryton_company(), fields: "'currency.code party.addresses.country.code'"}
         result: {currency: result.currency.code, homes: "result.party.addresses.filter(one, one.country != null).map(one, one.country.code)"}
+      modules:
+        call: find
+        with: {model: "'ir.module'", domain: "[['name', 'in', ['account_invoice_defer', 'account_rule']], ['state', '=', 'activated']]", fields: "'name'"}
+        result: "result.rows.map(row, row.name)"
+      defers: {result: "system_for('revenue') == system_name() && 'account_invoice_defer' in steps.modules"}
       settings:
         call: read
-        with: {model: "'account.configuration'", id: "1", fields: "'currency_exchange_journal currency_exchange_credit_account currency_exchange_debit_account'"}
+        with:
+          model: "'account.configuration'"
+          id: "1"
+          fields: "'currency_exchange_journal currency_exchange_credit_account currency_exchange_debit_account' + (steps.defers ? ' deferred_account_revenue' : '')"
+      # The rules of that module, and a hook, choose other accounts than the categories name.
+      categories:
+        when: "!('account_rule' in steps.modules) && !tryton_hooks_accounts(steps.company.currency)"
+        call: find
+        with:
+          model: "'product.category'"
+          domain: "[['accounting', '=', true]]"
+          fields: "'write_date parent account_parent account_revenue.rec_name account_revenue.replaced_by'"
       taxes:
         call: find
         with:
@@ -62,6 +79,9 @@ operations:
             .transformMap(id, rows, list_account_holders(table('tryton'), 'clearing_account', rows[0].code))
           currency: steps.company.currency
           exchange: "default(steps.settings.currency_exchange_journal, 0)"
+          deferred: "default(steps.settings.deferred_account_revenue, 0)"
+          revenue: "tryton_revenue_rules(default(steps.categories.rows, []))"
+          for_credits: "table('tryton').map(row, row.name in ['discount_account', 'write_off_account'] && has(row.value), row.value)"
           # A part of a tax has the countries of the whole.
           taxes: >-
             index_by(steps.taxes.rows, 'id').transformMap(id, same, {'name': same[0].name, 'rate': same[0].rate == null ? null : tryton_number(same[0].rate) * 100,
@@ -86,6 +106,8 @@ operations:
       clearing_before?: steps.balances
       limits: "['Tryton\\'s exchange differences, and its amounts in the company\\'s currency for documents in another one, are not compared.']"
       basis: steps.chart
+      # What is invoiced on the day on which the role is filled may be too early for it.
+      deferred_since?: "steps.defers ? date(switched_on('revenue') + duration('1d'), input.zone) : null"
       next: "merge(steps.chart, {'list': 'entries', 'after': 0})"
 
   list_entries:
@@ -131,14 +153,59 @@ operations:
           domain: "[['move', '>=', steps.moves[0].id], ['move', '<=', last(steps.moves).id], ['company', '=', tryton_company()]]"
           fields: "'move type number reference description party.name party.email origin_invoices.move sales.reference'"
         result: "index_by(result.rows, 'move')"
+      strays:
+        when: "size(default(steps.invoices, {})) > 0 && size(input.cursor.revenue) > 0"
+        call: search_read
+        with:
+          model: "'account.invoice.line'"
+          domain: "[['invoice.move', '>=', steps.moves[0].id], ['invoice.move', '<=', last(steps.moves).id]] + tryton_stray_domain(input.cursor.revenue)"
+          fields: >-
+            'amount create_date origin.create_date account.code account.rec_name product.account_category product.template.write_date '
+            + tryton_fields('invoice.', 'move state currency.code cancel_move.origin')
+        result: "index_by(flatten(result.rows.map(line, tryton_misplaced(line, input.cursor))), 'move')"
     result:
       entries: >-
-        steps.moves.map(move, default(steps.invoices[string(move.id)][0].type, 'out') == 'out'
-        && move.lines.exists(line, string(line.account) in input.cursor.kinds),
-        tryton_entry(move, default(steps.invoices[string(move.id)][0], null), input.cursor))
+        steps.moves.map(move, default(steps.invoices[string(move.id)][0].type, 'out') == 'out' && tryton_is_entry(move, input.cursor),
+        tryton_entry(move, default(steps.invoices[string(move.id)][0], null), default(steps.strays[string(move.id)], []), input.cursor))
       unchanged: "list_unchanged(default(steps.ids, []), steps.moves, steps.end)"
       turnover?: steps.turnover
-      next: "merge(input.cursor, steps.end != null ? {'after': steps.end} : {'list': 'stock', 'after': 0, 'taxes': {}})"
+      next: "merge(input.cursor, steps.end != null ? {'after': steps.end} : {'list': input.cursor.deferred == 0 ? 'stock' : 'deferrals', 'after': 0, 'taxes': {}})"
+
+  # The origin of a move is one of Tryton's deferrals, a document that `defer_shares` has deferred, or the move that it cancels.
+  list_deferrals:
+    steps:
+      moves:
+        call: find
+        with:
+          model: "'account.move'"
+          domain: >-
+            [['company', '=', tryton_company()], ['id', '>', input.cursor.after], ['period.type', '=', 'standard'],
+             ['date', '>=', tryton_date(input.from)], ['date', '<=', tryton_date(input.until)], ['lines', 'where', [['account', '=', input.cursor.deferred]]]]
+          limit: "400"
+          fields: "'number date description origin lines.account lines.debit lines.credit'"
+        result: result.rows
+      cancelled:
+        when: "size(tryton_origin_ids(steps.moves, 'account.move')) > 0"
+        call: find
+        with: {model: "'account.move'", domain: "[['id', 'in', tryton_origin_ids(steps.moves, 'account.move')]]", fields: "'origin description'"}
+        result: "index_by(result.rows.map(row, merge(row, {'key': 'account.move,' + string(row.id)})), 'key')"
+      traced:
+        result: >-
+          steps.moves.map(move, !tryton_is_entry(move, input.cursor),
+          cel.bind(first, default(steps.cancelled[default(move.origin, '')][0], move), merge(move, {'origin': first.origin, 'description': first.description})))
+      documents:
+        each: "[['account.invoice.deferred', 'invoice_line.invoice.'], ['account.invoice', '']]"
+        when: "size(tryton_origin_ids(steps.traced, item[0])) > 0"
+        call: find
+        with:
+          model: item[0]
+          domain: "[['id', 'in', tryton_origin_ids(steps.traced, item[0])]]"
+          fields: "tryton_fields(item[1], 'reference origin_invoices.reference ' + tryton_rate_fields())"
+        result: "result.rows.map(row, merge(default(row.invoice_line.invoice, row), {'key': item[0] + ',' + string(row.id)}))"
+      by_origin: {result: "index_by(flatten(steps.documents), 'key')"}
+    result:
+      deferrals: "steps.traced.map(move, tryton_deferral(move, default(steps.by_origin[default(move.origin, '')][0], null), input.cursor))"
+      next: "merge(input.cursor, size(steps.moves) == 400 ? {'after': last(steps.moves).id} : {'list': 'stock', 'after': 0})"
 
   list_stock_moves:
     steps:

@@ -55,7 +55,9 @@ operations:
   # Lowers the open shipment to what has left. Once that is done, the sale makes a back order of the rest.
   deliver_goods:
     steps:
-      sale: {call: read_sale, with: {id: input.id, fields: "tryton_goods_fields() + ' shipments.warehouse_storage shipments.warehouse_output'"}}
+      sale:
+        call: read_sale
+        with: {id: input.id, fields: "tryton_goods_fields() + ' shipment_address ' + tryton_fields('shipments.', 'warehouse_storage warehouse_output delivery_address')"}
       moves: {result: "flatten(steps.sale.line_lines.map(line, line.moves)).filter(move, move.shipment != null && move.state != 'cancelled')"}
       due: {result: "tryton_due_goods(steps.moves, input.goods)"}
       shipment:
@@ -85,6 +87,13 @@ operations:
           shipment: "merge(steps.shipment, steps.opened == null ? {} : {'state': 'draft'})"
           date: input.date
           is_first: "!steps.sale.shipments.exists(one, one.state == 'done')"
+      # A back order gets the address of the sale, even if the shipment before it had a corrected one.
+      left: {result: "steps.shipment != null ? [steps.shipment] : steps.sale.shipments.filter(one, one.state == 'done')"}
+      address: {result: "default(steps.left.filter(one, steps.left.all(other, other.id <= one.id))[0].delivery_address, null)"}
+      redirected:
+        when: "steps.address != null && steps.address != steps.sale.shipment_address"
+        call: redirect_shipments
+        with: {id: input.id, address: steps.address}
 
   # The goods come back by a customer return shipment, to the warehouse that sent them.
   return_goods:

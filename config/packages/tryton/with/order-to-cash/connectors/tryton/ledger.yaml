@@ -107,11 +107,15 @@ operations:
       is_part: {result: "default(input.is_part, false)"}
       period: {call: read_period, with: {date: input.date}}
       sale:
-        when: "!has(input.booking) && has(input.sales_order_id)"
+        when: has(input.sales_order_id)
         call: read_sale
-        with: {id: input.sales_order_id, fields: "'number to_invoice shipment_state untaxed_amount' + (steps.is_part ? ' line_lines.product line_lines.description' : '')"}
+        with:
+          id: input.sales_order_id
+          fields: >-
+            'number to_invoice shipment_state untaxed_amount party invoice_party ' + tryton_address_fields('invoice_address.')
+            + (steps.is_part ? ' line_lines.product line_lines.description' : '')
         expect:
-          - that: "steps.is_part || tryton_is_set(result.to_invoice)"
+          - that: "has(input.booking) || steps.is_part || tryton_is_set(result.to_invoice)"
             else: "'the sale ' + default(result.number, input.sales_order_id) + ' has nothing to invoice: confirm it or, if its invoice was cancelled, write one with the reference ' + input.reference"
       # A confirmed sale cannot be edited. If its order was, after goods have left, the invoice has lines of its own.
       is_alone:
@@ -119,7 +123,7 @@ operations:
           !has(input.sales_order_id) || steps.is_part || default(steps.sale.shipment_state, '') in ['partially shipped', 'sent', 'exception']
           && tryton_number(steps.sale.untaxed_amount) != steps.net.amount
       of_sale:
-        unless: "steps.sale == null || steps.is_alone"
+        unless: "has(input.booking) || steps.is_alone"
         call: press
         with: {model: "'sale.sale'", id: input.sales_order_id, button: "'manual_invoice'", fields: "'invoices.state'"}
         result: {id: "last(result.invoices.filter(invoice, invoice.state == 'draft')).id"}
@@ -127,7 +131,13 @@ operations:
         when: "!has(input.booking) && steps.is_alone"
         call: draft_invoice
         with: {reference: input.reference, customer_id: input.customer_id, order: steps.order, sold?: steps.sale.line_lines}
-      values: {result: {reference: input.reference, description: tryton_text(steps.order.number), comment?: tryton_comment(steps.order)}}
+      moved:
+        when: "!steps.is_alone && tryton_has_moved(steps.sale, steps.order)"
+        call: read
+        with: {model: "'party.party'", id: steps.sale.party, fields: "'name ' + tryton_address_fields('addresses.')"}
+      address: {when: "steps.moved != null", call: ensure_address, with: {party: steps.moved, address: "merge(steps.order.customer.address, {'name': null})"}}
+      values:
+        result: {reference: input.reference, description: tryton_text(steps.order.number), comment?: tryton_comment(steps.order), invoice_address?: steps.address.id}
       draft:
         call: complete_draft
         with:

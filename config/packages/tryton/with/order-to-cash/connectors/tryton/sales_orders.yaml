@@ -79,6 +79,52 @@ operations:
             else: "'Tryton has left the sale in the state ' + steps.last.state"
     result: {id: steps.sale.id, number: steps.last.number, hint?: input.hint}
 
+  # Tryton lets nobody change a confirmed sale, so the address goes to its shipments. `deliver_goods` hands it on to a back order.
+  correct_address:
+    steps:
+      sale: {call: read_sale, with: {id: input.id, fields: "'shipments.state shipments.customer'"}}
+      open: {result: "steps.sale.shipments.filter(one, !(one.state in ['shipped', 'done', 'cancelled']))"}
+      wanted: {result: "coalesce(input.order.ship_to, has(input.order.customer.address) ? merge(input.order.customer.address, {'name': null}) : null)"}
+      party:
+        when: "size(steps.open) > 0 && steps.wanted != null"
+        call: read
+        with: {model: "'party.party'", id: "steps.open[0].customer", fields: "'name ' + tryton_address_fields('addresses.')"}
+      address: {when: "steps.party != null", call: ensure_address, with: {party: steps.party, address: steps.wanted}}
+      redirected: {when: "steps.address != null", call: redirect_shipments, with: {id: input.id, address: steps.address.id}}
+    expect: []                                        # it books no amount
+
+  # Gives a sale's open shipments this `address`. Only a draft can be changed, and one that is picked cannot become a draft again.
+  redirect_shipments:
+    steps:
+      sale: {call: read_sale, with: {id: input.id, fields: "'shipments.number shipments.state shipments.delivery_address'"}}
+      wrong: {result: "steps.sale.shipments.filter(one, one.delivery_address != input.address && !(one.state in ['shipped', 'done', 'cancelled']))"}
+      unpicked:
+        each: steps.wrong
+        expect:
+          - that: "item.state in ['draft', 'waiting', 'assigned']"
+            else: "'the shipment ' + item.number + ' is picked already, so Tryton keeps its address: tell the warehouse'"
+      released:
+        each: steps.wrong
+        unless: "item.state != 'assigned' || size(steps.wrong) == 0"
+        call: press
+        with: {model: "'stock.shipment.out'", id: item.id, button: "'wait'"}
+      opened:
+        each: steps.wrong
+        unless: "item.state == 'draft' || size(steps.wrong) == 0"
+        call: press
+        with: {model: "'stock.shipment.out'", id: item.id, button: "'draft'"}
+      written: {each: steps.wrong, call: write, with: {model: "'stock.shipment.out'", id: item.id, values: {delivery_address: input.address}}}
+      waiting:
+        each: steps.sale.shipments
+        unless: "item.state != 'draft' && !(item in steps.wrong)"
+        call: press
+        with: {model: "'stock.shipment.out'", id: item.id, button: "'wait'"}
+      assigned:
+        each: steps.wrong
+        unless: "item.state != 'assigned' || size(steps.wrong) == 0"
+        call: press
+        with: {model: "'stock.shipment.out'", id: item.id, button: "'assign_try'"}
+
   deliver_order:
     steps:
       sale:
