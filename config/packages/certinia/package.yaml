@@ -1,5 +1,5 @@
 package: certinia
-version: 1
+version: 2
 kind: system
 about: Certinia Revenue Management spreads the revenue of subscriptions over their months.
 fills: [revenue]
@@ -11,5 +11,7 @@ settings:
     default: Syncline
 
 changes:
+  - version: 2
+    note: It defers credits that name no product, write-offs and recoveries.
   - version: 1
     note: The first version.

@@ -7,6 +7,8 @@ copy_only: [subscribes]
 
 changes:
   - version: 3
+    note: It states the service periods of its invoices, by which the tie-out checks deferred revenue.
+  - version: 3
     note: >-
       The events of payments, refunds, disputes and payouts are polled too, so the key must be able to read events. A line whose product has no
       `sku` no longer stops its invoice: see tables/stripe_products.csv.

@@ -26,6 +26,12 @@ hooks:
 changes:
   - version: 2
     fixes: money
+    note: >-
+      A credit note that names only an amount or was decided in Syncline, a write-off and a recovery adjust the deferred revenue. Before,
+      they counted at once, and later months went on earning. An invoice that you migrate learns of decisions after its next change in billing.
+      The question about an uncollectible invoice closes by itself.
+  - version: 2
+    fixes: money
     note: Filling the role `revenue` later no longer defers the revenue of earlier invoices.
   - version: 1
     note: The first version.

@@ -1,5 +1,5 @@
 package: tryton_billing
-version: 1
+version: 2
 kind: system
 about: The subscriptions and customer invoices of a Tryton 8.2 that bills, for a company whose books are in another database or ERP.
 fills: [billing]
@@ -11,5 +11,7 @@ settings:
     default: 1
 
 changes:
+  - version: 2
+    note: It states the service periods of its invoices, by which the tie-out checks deferred revenue.
   - version: 1
     note: The first version.

@@ -85,6 +85,7 @@ class Billing(Stripe):
             currency="eur",
             customer=customer["id"],
             **{f"customer_{name}": customer[name] for name in ("name", "email", "address")},
+            created=at(day),
             status_transitions={"finalized_at": at(day), "voided_at": None},
             lines=to_list(rows),
             payments=to_list([]),
@@ -112,9 +113,13 @@ class Billing(Stripe):
         invoice["status"], invoice["status_transitions"]["voided_at"] = "void", at(day)
         self.tell("invoice.voided", invoice)
 
-    def credit(self, invoice, day, cents, way):
-        """Credits the first line, by a `refund`, to the `balance`, or off what is `due`."""
-        taxes, first = self.write_taxes(cents), invoice["lines"]["data"][0]["id"]
+    def give_up(self, invoice):
+        invoice["status"] = "uncollectible"
+        self.tell("invoice.marked_uncollectible", invoice)
+
+    def credit(self, invoice, day, cents, way, is_bare=False):
+        """Credits the first line or a bare amount, by a `refund`, to the `balance`, or off what is `due`."""
+        taxes, first = self.write_taxes(cents), None if is_bare else invoice["lines"]["data"][0]["id"]
         line = self.add("credit_note_line_item", "cnli", amount=cents, description="Seats", invoice_line_item=first, taxes=taxes)
         total, stage = cents + taxes[0]["amount"], "pre" if way == "due" else "post"
         note = self.add(

@@ -9,6 +9,7 @@ import datetime
 import json
 import re
 from contextlib import ExitStack, contextmanager
+from decimal import Decimal
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -19,7 +20,7 @@ from . import tryton
 from .common import find_ports
 from .office import open_store
 from .proxy import Proxy
-from .scenario import HOME, Answer, Refused, Scenario, Server
+from .scenario import HOME, Answer, Refused, Scenario, Server, money
 
 # isort: split
 from fake_billing import Billing, at
@@ -39,6 +40,10 @@ class Site(Scenario):
     def poll(self):
         self.node.run_program("source", "poll", "billing_changes")
 
+    def list_questions(self):
+        """Leaves out those of the tie-out, since the fake of Stripe has no balance."""
+        return {entity: text for entity, text in super().list_questions().items() if not entity.startswith("tie_out_cause/")}
+
     def book(self):
         self.poll()
         self.wait_until_idle()
@@ -46,7 +51,13 @@ class Site(Scenario):
 
     def read_revenue(self, name):
         """Returns a customer's revenue by the months of the year."""
-        return {month.removeprefix(f"{YEAR}-"): amount for month, amount in self.erp.do("read_revenue", name).items()}
+        months = {month: Decimal(amount) for month, amount in self.erp.do("read_revenue", name).items()}
+        # Syncline's own moves defer what has no product.
+        domain = [("move.origin.party.name", "=", name, "account.invoice"), ("move.description", "like", "Deferral of %")]
+        domain += [("move.state", "=", "posted"), ("account.type.revenue", "=", True)]
+        for line in self.erp.call("account.move.line", "search_read", domain, 0, None, None, ["date", "debit", "credit"]):
+            months[line["date"][:7]] = months.get(line["date"][:7], 0) + Decimal(line["credit"]) - Decimal(line["debit"])
+        return {month.removeprefix(f"{YEAR}-"): f"{amount:.2f}" for month, amount in months.items() if amount}
 
     def read_lines(self, number):
         """Returns the net amounts of the lines of the ERP's invoice for one of billing."""
@@ -62,6 +73,18 @@ class Site(Scenario):
         if kind == "Entitlement":
             self.services.setdefault(key, []).append(tuple(self.crm[kind][name] for name in ("State__c", "StartDate", "EndDate")))
         return Answer(201, {"id": "1"})
+
+    def compare_deferrals(self, month):
+        """Returns the summaries of the open findings about deferred revenue in a month, which must have some."""
+        try:
+            output = self.node.run_program("close", "--run", "--month", month, "--json")
+        except Refused as refusal:
+            output = str(refusal)
+        report = json.JSONDecoder().raw_decode(output)[0]["tie_outs"][0]["report"]
+        rows = [row["id"] for row in report["rows"] if row["title"].startswith("Deferred revenue")]
+        assert rows, report
+        findings = (one for one in report["findings"] if any(effect["row"] in rows for effect in one["effects"]))
+        return [one["summary"] for one in findings if one["standing"] in ("open", "not_checked", "timing")]
 
     def tie_out(self, month):
         try:
@@ -120,7 +143,7 @@ def open_site(folder, erp, engine=None):
             overlay(site.integration.folder, "connectors", "stripe_billing", allow_private=True)
         overlay(site.integration.folder, "sources", "billing_changes", poll={"every": "1h"})
         site.set_key("since", day("01-01"))
-        site.set_key("tie_out", {"at": "never"})
+        site.set_key("tie_out", {"at": "never", "booked_within": "0s"})
         site.integration.edit(
             "company.yaml", "  subscription:\n", f'  subscription:\n    hooks: {{service_zone: "{SERVICE_ZONE}"}}\n'
         )
@@ -132,6 +155,10 @@ def open_site(folder, erp, engine=None):
 def site(erp, tmp_path_factory):
     with open_site(tmp_path_factory.mktemp("site"), erp) as site:
         site.integration.check("tryton")
+        site.integration.run_program("eject", "order-to-cash", "--config-dir", site.integration.folder)
+        site.integration.edit(
+            "packages/order-to-cash/processes/payment.yaml", "{1h: {due: credit_note}}", "{20s: {due: credit_note}}"
+        )
         with site.node:
             site.wait_until_idle()
             yield site
@@ -246,15 +273,100 @@ def test_a_void_and_credit_notes_have_their_own_days_and_undo_what_is_deferred(s
     assert site.erp.do("read_customer", "Due") == "0.00"
 
 
-def test_a_refund_of_unused_time_ends_the_revenue_and_a_credit_of_a_bare_amount_counts_at_once(site):
+def test_a_refund_of_unused_time_ends_the_revenue_and_a_further_credit_counts_at_once(site):
     billing = site.billing
     invoice = billing.issue(billing.add_customer("Gone"), day("10-01"), (36500, day("10-01"), day("10-01", 1)))
     billing.collect(invoice, day("10-01"))
     billing.credit(invoice, day("12-01"), 30400, "refund")
-    billing.credit(invoice, day("12-02"), 1000, "refund")
-    billing.list("credit_note_line_item")[-1]["invoice_line_item"] = None
+    billing.credit(invoice, day("12-02"), 1000, "refund", is_bare=True)
     site.book()
     assert site.read_revenue("Gone") == {"10": "31.00", "11": "30.00", "12": "-10.00"}
+
+
+def test_a_credit_of_a_bare_amount_is_divided_over_the_lines(site):
+    billing, lines = site.billing, [(9200, day("10-01"), day("01-01", 1)), (3100, day("10-01"), day("11-01"))]
+    for name, way in (("Bare", "due"), ("Kept", "balance")):
+        invoice = billing.issue(billing.add_customer(name), day("10-01"), *lines)
+        if way == "balance":
+            billing.collect(invoice, day("10-01"))
+        billing.credit(invoice, day("11-01"), 6150, way, is_bare=True)
+    with site.trouble():
+        site.poll()
+    assert site.list_questions() == {}
+    assert [site.read_revenue(name) for name in ("Bare", "Kept")] == [{"10": "62.00", "11": "-8.12", "12": "7.62"}] * 2
+
+
+def test_a_plain_refund_of_the_rest_of_a_year_ends_its_revenue(site):
+    billing, earned = site.billing, {"01": "101.92", "02": "92.05", "03": "101.92"}
+    invoice = billing.issue(billing.add_customer("Plain"), day("01-01"), (120000, day("01-01"), day("01-01", 1)))
+    payment = "payment/" + billing.collect(invoice, day("01-01"))["payments"]["data"][0]["payment"]["payment_intent"]
+    site.book()
+    site.node.send(payment, "payment.refunded", {"id": "re_plain", "amount": money("1075.89"), "date": day("04-01")})
+    site.node.wait_for_state(payment, "uncovered")
+    site.decide(payment, "Write a credit note")
+    assert (site.list_questions(), site.read_revenue("Plain")) == ({}, earned)
+
+    billing.credit(invoice, day("04-02"), 90411, "refund")["refunds"][0]["refund"] = "re_plain"
+    site.book()
+    assert site.read_revenue("Plain") == earned
+
+
+def test_a_write_off_ends_the_revenue_and_a_recovery_resumes_it(site):
+    billing, today = site.billing, datetime.datetime.now(ZoneInfo("Europe/Berlin")).date()
+    end = (today.replace(day=1) + datetime.timedelta(days=95)).replace(day=1)
+    days = (end - datetime.date(YEAR, 12, 1)).days
+    invoice = billing.issue(billing.add_customer("Lost"), day("12-01"), (days * 100, day("12-01"), str(end)))
+    billing.give_up(invoice)
+    site.poll()
+    site.wait_until_idle()
+    assert "has given up" in site.list_questions()[f"billing_invoice/{invoice['id']}"]
+    planned, number = site.read_revenue("Lost"), site.node.read_entity(f"order/billing-{invoice['number']}")["fields"]["invoice"]
+    site.node.run_program("entity", "send", f"invoice/{number}", "invoice.write_off", "--data", '{"reason": "Given up"}')
+    site.wait_until_idle()
+    left = site.read_revenue("Lost")
+    assert (site.list_questions(), sum(map(Decimal, left.values()))) == ({}, 0)
+    assert max(left.keys() - {"12"}) == f"{today:%Y-%m}"
+
+    billing.collect(invoice, str(today))
+    site.book()
+    assert (site.read_revenue("Lost"), site.erp.do("read_customer", "Lost")) == (planned, "0.00")
+    assert site.compare_deferrals(f"{today:%Y-%m}") == []
+
+
+def test_the_tie_out_agrees_with_the_deferrals_until_a_clerk_changes_them(site):
+    billing, erp = site.billing, site.erp
+    quarter = (9200, day("10-01"), day("01-01", 1))
+    invoices = [billing.issue(billing.add_customer(name), day("10-01"), quarter) for name in ("Cancelled", "Repeated")]
+    invoices[1]["currency"] = "usd"
+    site.book()
+    assert [site.compare_deferrals(day(month)) for month in ("04", "10", "11", "12")] == [[]] * 4
+
+    def find_move(invoice):
+        domain = [("origin.invoice_line.invoice.reference", "=", f"billing-{invoice['number']}", "account.invoice.deferred")]
+        [move] = erp.call("account.move", "search", [*domain, ("date", "=", day("11-01"))], 0, None, None)
+        return move
+
+    # Tryton deletes and changes no posted move, so one is cancelled, and the other is posted a second time.
+    cancelled, repeated = map(find_move, invoices)
+    opposite, again = (
+        erp.call("account.move", "copy", [cancelled], {"origin": f"account.move,{cancelled}"}),
+        erp.call("account.move", "copy", [repeated], {}),
+    )
+    for line in erp.call("account.move.line", "search_read", [("move", "in", opposite)], 0, None, None, ["debit", "credit"]):
+        erp.call("account.move.line", "write", [line["id"]], {"debit": line["credit"], "credit": line["debit"]})
+    erp.call("account.move", "post", opposite + again)
+    findings = site.compare_deferrals(day("11"))
+    assert len(findings) == 2 and all(any(one["number"] in text for text in findings) for one in invoices), findings
+
+
+def test_the_check_asks_for_the_account_of_balances(site):
+    row = f"gift_card_account,{BALANCE_ACCOUNT},"
+    site.integration.edit("tables/tryton.csv", row, "gift_card_account,,")
+    try:
+        with pytest.raises(Refused, match="gift_card_account names no account"):
+            site.integration.check("tryton")
+    finally:
+        site.integration.edit("tables/tryton.csv", "gift_card_account,,", row)
 
 
 def test_the_tie_out_finds_what_was_billed_and_not_booked(site):
@@ -374,6 +486,7 @@ class TestTrytonBills:
         assert site.read_revenue("Discounted") == {"10": "31.00", "11": "-31.00"}
         assert site.read_revenue("Refunded") == {"10": "31.00", "11": "30.00", "12": "-61.00"}
         assert [site.erp.do("read_customer", name) for name in ("Reduced", "Refunded")] == ["54.74", "0.00"]
+        assert [site.compare_deferrals(day(month)) for month in ("02", "11", "12")] == [[]] * 3
 
         site.node.stop()
         engine.do("subscribe", "Missed", day("11-05"), 12, 1, "10.00")

@@ -81,13 +81,14 @@ functions:
     returns: map
     let:
       credits: "list_credits(invoice).map(credit, credit.to_balance.amount == 0, merge(credit, {'lines': fold_discounts(credit.lines)}))"
+      shares: "invoice.credits.transformList(i, credit, credit.to_balance.amount == 0, list_credit_shares(invoice, i))"
       paid: {id: "'balance-' + to_key(invoice.number)", date: invoice.date, amount: invoice.from_balance, gift_card: true}
     is:
       key: "'billing-' + to_key(invoice.number)"
       order: "to_order(invoice, invoice.number, invoice.date, invoice.lines, invoice.total)"
       payments: "(invoice.from_balance.amount > 0 ? [paid] : []) + invoice.payments"
       refunds: "credits.map(credit, to_refund(credit))"
-      deferred: "list_deferred(invoice.lines, invoice.date) + flatten(credits.map(credit, list_deferred(negate_lines(credit.lines), credit.date)))"
+      deferred: "list_deferred(invoice.lines, invoice.date) + flatten(credits.map(credit, list_deferred(negate_lines(credit.lines), credit.date)) + shares)"
 
   # An invoice of nothing, such as for a trial, is no order.
   list_sales:
@@ -100,21 +101,27 @@ functions:
     takes: {invoice: billed_invoice}
     returns: list
     let:
-      own: "invoice.total.amount < 0 ? [{'number': invoice.number, 'date': invoice.date, 'lines': negate_lines(invoice.lines), 'total': -invoice.total}] : []"
+      own: "invoice.total.amount < 0 ? [{'number': invoice.number, 'date': invoice.date, 'lines': negate_lines(invoice.lines), 'total': -invoice.total, 'shares': []}] : []"
+      credits: "invoice.credits.transformList(i, credit, credit.to_balance.amount != 0, merge(credit, {'shares': list_credit_shares(invoice, i)}))"
     is: >-
-      (own + invoice.credits.filter(credit, credit.to_balance.amount != 0)).map(note, {'key': 'billing-' + to_key(note.number),
-      'order': to_order(invoice, note.number, note.date, note.lines, note.total), 'deferred': list_deferred(negate_lines(note.lines), note.date)})
+      (own + credits).map(note, {'key': 'billing-' + to_key(note.number), 'order': to_order(invoice, note.number, note.date, note.lines, note.total),
+      'deferred': list_deferred(negate_lines(note.lines), note.date) + note.shares})
 
-  # Names what is deferred of a sale or a note.
+  # Names what is deferred of a sale or a note. A decided document is deferred once, whatever billing says later.
   to_digest:
     takes: {document: map}
     returns: text
-    is: "sha256(document.key + string(document.deferred))"
+    is: "default(document.decided, sha256(document.key + string(document.deferred)))"
 
-  is_deferred_here:
-    takes: {invoiced_at: text, since: text}
-    returns: bool
-    is: "timestamp(invoiced_at) >= math.greatest([timestamp(since), switched_on('revenue')])"
+  # What was invoiced before the go-live, or before the role `revenue` was filled, is deferred as it was then.
+  list_deferrable:
+    takes: {invoice: billed_invoice, since: text, sales: list, noted: [text], decided: [decided_document]}
+    returns: list
+    let:
+      posted: "merge(invoice, {'credits': invoice.credits.transformList(i, credit, !is_set_off(invoice, i, decided), credit)})"
+      own: "size(sales) > 0 && timestamp(invoice.at) >= math.greatest([timestamp(since), switched_on('revenue')]) ? list_sales(posted) : []"
+      notes: "list_notes(invoice).filter(note, note.key in noted && note.order.date >= date(switched_on('revenue')))"
+    is: "own + notes + flatten(own.map(sale, list_decided(posted, sale, decided)))"
 
   list_undeferred:
     takes: {documents: list, done: [text]}

@@ -18,9 +18,10 @@ answers:
 
 cases:
   - name: an invoice becomes an order, and is deferred once the ERP has it
+    key: in_1
     steps:
       - when: billing_invoice.changed
-      - {when: read.ok, then: {calls: {report: {to: order/billing-A-1, data: {shipped: true, collect: false, order: {total: 30 EUR}}}}}}
+      - {when: read.ok, then: {calls: {report: {to: order/billing-A-1, data: {shipped: true, collect: false, listener: billing_invoice/in_1, order: {total: 30 EUR}}}}}}
       - {wait: 3s, then: {calls: {defer: {reference: billing-A-1, lines: [{net: 30 EUR, from: 2025-11-15, until: 2025-12-14, share: 1}]}}}}
       - {when: defer.ok, result: {missing: 1}, then: {state: awaiting_books}}
       - wait: 3s
@@ -102,3 +103,139 @@ cases:
       - {decide: I book it and its later changes by hand, reason: Booked}
       - when: billing_invoice.changed
       - {when: read.ok, then: {calls: [], exceptions: []}}
+
+  - name: an ERP without a liability account for balances gets no credit note
+    roles: {receivables.describe_ledger: true}
+    steps:
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice: {number: A-2, date: 2025-11-15, at: "2025-11-15T12:00:00Z", customer: {id: cus_1, name: Acme}, total: -30 EUR, from_balance: -30 EUR,
+                    lines: [{description: Unused, net: -30 EUR, tax: 0 EUR, tax_rate: 0}], payments: [], credits: [], is_written_off: false}
+      - {when: ask_ledger.ok, result: {title: QuickBooks, declares: [no_gift_cards]}, then: {state: unsupported, calls: []}}
+
+  - name: a decided credit is divided over the lines, and is deferred once
+    steps:
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 730 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: false,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31},
+                     {description: Setup, net: 365 EUR, tax: 0 EUR, tax_rate: 0}],
+             credits: []}
+      - {when: invoice.decided, from: invoice/I-1, data: {reference: I-1-C1, kind: credit note, date: 2025-07-01, net: -200 EUR}}
+      - wait: 3s
+      - when: defer.ok
+      - wait: 3s
+        then:
+          calls: {defer: {reference: billing-A-4, lines: [{sku: SEAT, net: -100 EUR, from: 2025-07-01, share: 1, share_of: {reference: I-1-C1, net: -200 EUR}}]}}
+      - {when: defer.ok, then: {state: booked}}
+      - {when: invoice.decided, from: invoice/I-1, data: {reference: I-1-C1, kind: credit note, date: 2025-07-01, net: -200 EUR}, then: {state: booked, calls: []}}
+
+  - name: a credit finds nothing to defer after an earlier one has taken all
+    steps:
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 365 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: false,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31}],
+             credits: []}
+      - wait: 3s
+      - {when: defer.ok, then: {state: booked}}
+      - {when: invoice.decided, from: invoice/I-1, data: {reference: I-1-C1, kind: credit note, date: 2025-07-01, net: -184 EUR}}
+      - wait: 3s
+      - {when: defer.ok, then: {state: booked}}
+      - {when: invoice.decided, from: invoice/I-1, data: {reference: I-1-C2, kind: write-off, date: 2025-08-01, net: -181 EUR}, then: {state: booked, calls: []}}
+
+  - name: a recovery defers again its share of what the write-off has taken
+    steps:
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 365 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: false,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31}],
+             credits: []}
+      - wait: 3s
+      - {when: defer.ok, then: {state: booked}}
+      - {when: invoice.decided, from: invoice/I-1, data: {reference: I-1-C1, kind: write-off, date: 2025-04-01, net: -365 EUR}}
+      - wait: 3s
+      - {when: defer.ok, then: {state: booked}}
+      - {when: invoice.decided, from: invoice/I-1, data: {reference: I-1-W1, kind: recovery, date: 2025-10-20, net: 73 EUR}}
+      - {wait: 3s, then: {calls: {defer: {lines: [{net: 73 EUR, from: 2025-10-20, until: 2025-12-31, share: 0.2}]}}}}
+
+  - name: billing's credit note for a refund that a person has credited is not deferred again
+    steps:
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 365 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: false,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31}],
+             credits: []}
+      - wait: 3s
+      - {when: defer.ok, then: {state: booked}}
+      - {when: invoice.decided, from: invoice/I-1, data: {reference: I-1-C1, kind: credit note, date: 2025-07-01, net: -184 EUR}}
+      - wait: 3s
+      - {when: defer.ok, then: {state: booked}}
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 365 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: false,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31}],
+             credits: [{id: cn_1, number: CN-1, date: 2025-07-02, total: 184 EUR, refunds: [{id: re_1, amount: 184 EUR}], to_balance: 0 EUR,
+                        lines: [{sku: SEAT, description: Seat, net: 184 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31, of: 365 EUR}]}]}
+        then: {state: booked, calls: [report]}
+
+  - name: the question about an uncollectible invoice ends with its write-off, and is not asked again
+    roles: {revenue: false}
+    steps:
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 365 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: true,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31}],
+             credits: []}
+        then: {state: written_off}
+      - {when: invoice.status_changed, from: invoice/I-1, data: {status: open}, then: {state: written_off}}
+      - {when: invoice.status_changed, from: invoice/I-1, data: {status: written off}, then: {state: booked, exceptions: []}}
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 365 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: true,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31}],
+             credits: []}
+        then: {state: booked}
+
+  - name: it also ends when billing has collected the invoice after all
+    roles: {revenue: false}
+    steps:
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 365 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: true,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31}],
+             credits: []}
+      - when: billing_invoice.changed
+      - when: read.ok
+        result:
+          invoice:
+            {number: A-4, date: 2025-01-01, at: "2025-01-01T12:00:00Z", customer: {id: cus_1, name: Acme}, total: 365 EUR, from_balance: 0 EUR, payments: [],
+             is_written_off: false,
+             lines: [{sku: SEAT, description: Seat, net: 365 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-01-01, until: 2025-12-31}],
+             credits: []}
+        then: {state: booked, exceptions: []}

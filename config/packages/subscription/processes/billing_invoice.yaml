@@ -1,6 +1,6 @@
 # An invoice of the billing system, under its id there. It is read whenever it changes, and reported to order to cash like an order that
 # has shipped. That books it with its payments and credits. What goes to the customer's balance belongs to no order, and is booked
-# here. Once its lines are in the ERP, their revenue is deferred.
+# here. Once its lines are in the ERP, their revenue is deferred. The ERP's invoice reports back what people decide about it.
 
 process: billing_invoice
 version: 2
@@ -26,6 +26,8 @@ fields:
   told: text                   # the digest of those that its orders have
   deferred: [text]             # the digests of those whose revenue is deferred
   to_defer: list
+  decided: [decided_document]
+  standing: text               # of its invoice in the ERP
   tries: number
   by_hand: [text]              # what a person has booked
   trouble: text
@@ -39,6 +41,8 @@ personal:
 messages:
   billing_invoice.changed: {is: event, starts: true, data: {since: text}}
   billing_invoice.listed: {is: event, starts: true, data: {since: text}}
+  invoice.decided: {is: event, data: decided_document}
+  invoice.status_changed: {is: event, data: {status: text}, out_of_turn: ignore}
   debtor.found: {is: event, data: {id: text}, out_of_turn: ignore}
   debtor.refused: {is: event, data: {why: text}, out_of_turn: ignore}
 
@@ -66,6 +70,7 @@ effects:
       shipped: true
       shipped_on: {date: item.order.date}
       collect: false
+      listener: "'billing_invoice/' + entity.key"
       since: "timestamp(billing_invoice.invoice.at) < timestamp(billing_invoice.since) ? billing_invoice.since : null"
       payments: item.payments
       refunds: item.refunds
@@ -74,6 +79,10 @@ effects:
     send: {to: {process: debtor, key: "debtor_key('billing', billing_invoice.invoice.customer)"}, event: debtor.wanted}
     with: {customer: billing_invoice.invoice.customer, currency: billing_invoice.invoice.total.currency}
     failure: exception
+  ask_ledger:
+    when: "has_role('receivables.describe_ledger')"
+    call: receivables.describe_ledger
+    with: {}
   issue_note:
     when: "has_role('receivables.issue_credit_note')"
     call: receivables.issue_credit_note
@@ -137,8 +146,20 @@ states:
     always:
       - {when: "size(billing_invoice.notes) == 0", to: choosing}
       - {when: "!has_role('receivables.issue_credit_note')", set: {trouble: "'the connector of the ERP writes no credit note without an invoice'"}, to: unsupported}
+      - {when: "billing_invoice.customer_id == null && has_role('receivables.describe_ledger')", to: checking}
       - {when: "billing_invoice.customer_id == null", to: identifying}
       - to: issuing
+
+  # A credit note alone would be half of the booking.
+  checking:
+    call: [ask_ledger]
+    on:
+      ask_ledger.ok:
+        - when: "'no_gift_cards' in result.declares"
+          set: {trouble: "'it adds to the balance of its customer, which the connector of ' + result.title + ' cannot book on a liability account'"}
+          to: unsupported
+        - to: identifying
+      "*.failed": {set: {trouble: error.detail}, to: refused}
 
   identifying:
     call: [ask_debtor]
@@ -161,16 +182,17 @@ states:
         to: noting
       "*.failed": {set: {trouble: error.detail}, to: refused}
 
-  # What was invoiced before the go-live, or before the role `revenue` was filled, is deferred as it was then.
   choosing:
     set:
       to_defer: >-
-        list_undeferred((is_deferred_here(billing_invoice.invoice.at, billing_invoice.since) ? billing_invoice.sales : [])
-        + list_notes(billing_invoice.invoice).filter(note, note.key in billing_invoice.noted && note.order.date >= date(switched_on('revenue'))),
-        billing_invoice.deferred)
+        list_undeferred(list_deferrable(billing_invoice.invoice, billing_invoice.since, billing_invoice.sales, billing_invoice.noted,
+        default(billing_invoice.decided, [])), billing_invoice.deferred)
     always:
       - {when: "size(billing_invoice.to_defer) > 0 && !billing_invoice.is_stale", to: awaiting_books}
-      - {when: "billing_invoice.invoice.is_written_off && !('write-off' in billing_invoice.by_hand) && !billing_invoice.is_stale", to: written_off}
+      - when: >-
+          billing_invoice.invoice.is_written_off && default(billing_invoice.standing, 'open') == 'open'
+          && !('write-off' in billing_invoice.by_hand) && !billing_invoice.is_stale
+        to: written_off
       - to: resting
 
   awaiting_books:
@@ -221,7 +243,7 @@ states:
   written_off:
     hold:
       cause: "'Written off in billing'"
-      reason: "'billing has given up the invoice ' + billing_invoice.number + ' of ' + billing_invoice.customer + '. If you agree, write it off on its page, and then close this'"
+      reason: "'billing has given up the invoice ' + billing_invoice.number + ' of ' + billing_invoice.customer + '. If you agree, write it off on its page'"
       choices:
         It is seen to: {retry: true}
     on:
@@ -238,11 +260,21 @@ states:
 
 anywhere:
   billing_invoice.changed:
-    - {when: "entity.status in ['reading', 'identifying', 'issuing', 'filling', 'deferring']", set: {has_changed: true, is_stale: true}}
+    - {when: "entity.status in ['reading', 'checking', 'identifying', 'issuing', 'filling', 'deferring']", set: {has_changed: true, is_stale: true}}
     - {set: {since: data.since, has_changed: true}, to: reading}
   billing_invoice.listed:
     - {when: "entity.status in ['new', 'booked', 'left_out']", set: {since: data.since}, to: reading}
     - {}
+  # In any other state, `choosing` is still to come, or a person books the invoice.
+  invoice.decided:
+    - {when: "default(billing_invoice.decided, []).exists(one, one.reference == data.reference)"}
+    - when: "entity.status in ['booked', 'written_off'] && billing_invoice.by_hand.all(one, one == 'write-off')"
+      set: {decided: "default(billing_invoice.decided, []) + [data]", tries: 0}
+      to: choosing
+    - set: {decided: "default(billing_invoice.decided, []) + [data]"}
+  invoice.status_changed:
+    - {when: "entity.status == 'written_off' && data.status != 'open'", set: {standing: data.status}, to: choosing}
+    - set: {standing: data.status}
 
 milestones:
   booked: {reached_in: [booked, left_out], within: 2d, counts: Invoices of billing}

@@ -3,7 +3,8 @@
 role: revenue
 
 operations:
-  # Defers these lines of the invoice that has this reference, and of its credit notes, unless they are. Counts those that are not posted yet.
+  # Defers these lines of the invoice that has this reference, and of its credit notes and recoveries, unless they are.
+  # Counts those that are not posted yet.
   defer_revenue:
     input: {reference: text, lines: [deferred_line]}
     returns: {missing: number}

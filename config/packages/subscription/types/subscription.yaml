@@ -33,5 +33,9 @@ types:
     items: [{id: text, sku: text, quantity: number, price?: price}]
 
   # Of the line that has this SKU and `net`, which is negative in a credit note, this `share` is earned from `from` to `until`.
-  # `date` is the day of its document.
-  deferred_line: {sku?: text, net: money, date: date, from: date, until: date, share: number}
+  # `date` is the day of its document. With `share_of`, that document has no such line: it names only an amount, which is divided over
+  # the lines of its invoice. Its `reference` in the ERP is known if it was decided in Syncline.
+  deferred_line: {sku?: text, net: money, date: date, from: date, until: date, share: number, share_of?: {id: text, net: money, reference?: text}}
+
+  # A document that no source reports. `kind` is credit note, write-off, discount or recovery; `net` is negative unless it is a recovery.
+  decided_document: {reference: text, kind: text, date: date, net: money}

@@ -26,17 +26,36 @@ operations:
     query: {limit: "100", starting_after?: input.after, invoice?: input.invoice, "created[gte]?": input.created_from, "expand[0]?": input.expand}
     result: {items: body.data, more: body.has_more}
 
-  # Stripe cannot list invoices by their last change.
+  # An invoice or a credit note comes with its first lines only.
+  list_lines:
+    method: GET
+    path: "/v1/{input.kind}/{input.id}/lines"
+    query: {limit: "100"}
+    result: {items: body.data}
+
+  # Stripe cannot list invoices by their last change. Any invoice since the go-live may have revenue that is still deferred.
   read_figures:
     input: figures_request
     returns: figures_page
     steps:
+      defers: {result: "system_for('revenue') != null"}
+      since: {result: "'1999-12-31T00:00:00Z'"}
+      recent: {result: "int(timestamp(input.from) - duration('400d'))"}
       page:
         call: list
-        with: {kind: "'invoices'", after?: input.cursor, created_from: "int(timestamp(input.from) - duration('400d'))", expand: "'data.payments'"}
-      invoices: {result: "steps.page.items.filter(one, one.status != 'draft' && (one.total != 0 || one.amount_due != 0))"}
+        with:
+          kind: "'invoices'"
+          after?: input.cursor
+          created_from: "steps.defers ? math.least(steps.recent, int(timestamp(steps.since))) : steps.recent"
+          expand: "'data.payments'"
+      issued: {result: "steps.page.items.filter(one, one.status != 'draft')"}
+      invoices: {result: "steps.issued.filter(one, one.created >= steps.recent && (one.total != 0 || one.amount_due != 0))"}
+      running:
+        result: >-
+          steps.issued.filter(one, steps.defers
+          && (one.lines.has_more || one.lines.data.exists(line, line.period.end >= int(timestamp(input.from) - duration('1d')))))
       notes:
-        each: "steps.invoices.filter(one, one.pre_payment_credit_notes_amount + one.post_payment_credit_notes_amount != 0)"
+        each: "steps.issued.filter(one, one.created >= steps.recent || one.id in steps.running.map(other, other.id)).filter(one, one.pre_payment_credit_notes_amount + one.post_payment_credit_notes_amount != 0)"
         call: list
         with: {kind: "'credit_notes'", invoice: item.id}
         result: "result.items.filter(note, note.status == 'issued')"
@@ -45,7 +64,18 @@ operations:
         result: >-
           steps.invoices.map(one, default(steps.by_invoice[one.id], [])
           .map(note, default(note.customer_balance_transaction, null) != null, stripe_state_balance_note(note, one)))
+      long:
+        each: >-
+          flatten(steps.running.map(one, [['invoices', one]] + default(steps.by_invoice[one.id], []).map(note, ['credit_notes', note])))
+          .filter(pair, pair[1].lines.has_more)
+        call: list_lines
+        with: {kind: "item[0]", id: "item[1].id"}
+        result: {id: "item[1].id", lines: result.items}
+      lines: {result: "index_by(steps.long, 'id')"}
     result:
+      service_periods?: >-
+        !steps.defers ? null
+        : flatten(steps.running.map(one, stripe_state_periods(one, default(steps.by_invoice[one.id], []).reverse(), steps.lines, input, steps.since)))
       next?: "steps.page.more ? last(steps.page.items).id : null"
       limits: "['Changes of invoices that are more than 400 days older than the period are not read.']"
       sales: >-

@@ -152,3 +152,44 @@ functions:
       taxes: []
       credits: "[{'id': note.id, 'at': at, 'amount': amount, 'taxes': [{'tax': tax}]}]"
       payments: "[{'id': note.id, 'at': at, 'amount': -amount, 'via': 'gift_card'}]"
+
+  # `lines` has those of the documents that have more than Stripe lists with them.
+  stripe_state_lines:
+    takes: {document: map, lines: map, zone: text}
+    returns: list
+    is: "default(lines[document.id][0].lines, document.lines.data).map(line, stripe_state_line(line, document.currency, zone))"
+
+  stripe_state_line:
+    takes: {line: map, currency: text, zone: text}
+    returns: map
+    let:
+      off: "size(default(line.pretax_credit_amounts, [])) > 0 ? line.pretax_credit_amounts : default(line.discount_amounts, [])"
+      included: "default(line.taxes, []).filter(tax, tax.tax_behavior == 'inclusive')"
+      first: "default(line.period.start, 0) < default(line.period.end, 0) ? date(timestamp(line.period.start), zone) : null"
+    is:
+      id: line.id
+      line?: line.invoice_line_item
+      net: "stripe_money(line.amount - sum((off + included).map(one, one.amount)), currency)"
+      from?: first
+      until?: "first == null ? null : math.greatest(first, date(add_days(date(timestamp(line.period.end), zone), -1)))"
+
+  stripe_state_credit:
+    takes: {note: map, invoice: map, lines: map, zone: text}
+    returns: map
+    is:
+      id: "'billing-' + to_key(default(note.customer_balance_transaction, null) == null ? invoice.number : note.number)"
+      number: note.number
+      day: "date(timestamp(default(note.effective_at, note.created)), zone)"
+      lines: "stripe_state_lines(note, lines, zone)"
+
+  # A void credits every line.
+  stripe_state_periods:
+    takes: {invoice: map, notes: list, lines: map, request: figures_request, since: text}
+    returns: [service_period]
+    let:
+      at: "string(timestamp(default(invoice.effective_at, invoice.status_transitions.finalized_at)))"
+      stated: {id: "'billing-' + to_key(invoice.number)", number: invoice.number, at: at, day: "date(at, request.zone)", lines: "stripe_state_lines(invoice, lines, request.zone)"}
+      voided: >-
+        invoice.status != 'void' ? [] : [merge(stated, {'day': date(timestamp(invoice.status_transitions.voided_at), request.zone),
+        'lines': stated.lines.map(line, {'line': line.id, 'net': line.net})})]
+    is: "list_service_periods(stated, notes.map(note, stripe_state_credit(note, invoice, lines, request.zone)) + voided, request.from, since)"

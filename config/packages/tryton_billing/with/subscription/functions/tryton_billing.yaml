@@ -176,3 +176,38 @@ functions:
       total: total
       taxes: "[{'tax': tryton_money(invoice.tax_amount, currency)}]"
       credits: "credits + (voided_at == null ? [] : [{'id': 'void', 'at': voided_at, 'amount': total}])"
+
+  # The days of an invoice line that has `consumed` these. `all` are the consumptions of its subscription's line, by date.
+  tryton_state_span:
+    takes: {consumed: list, all: list}
+    returns: map
+    let:
+      line: "consumed[0].line"
+      last_start: tryton_to_date(last(consumed).date)
+      following: "all.map(row, tryton_to_date(row.date)).filter(day, day > last_start)"
+    is:
+      from: "tryton_to_date(consumed[0].date)"
+      until: "size(following) > 0 ? date(add_days(following[0], -1)) : tryton_to_date(default(line.consumed_until, line.subscription.end_date))"
+
+  # A credited line with a product is no bare amount, even if it has no origin.
+  tryton_state_credited:
+    takes: {line: map, currency: text}
+    returns: map
+    is:
+      net: "-tryton_money(line.amount, currency)"
+      line?: "default(line.origin, '').startsWith('account.invoice.line,') ? line.origin.split(',')[1] : line.product == null ? null : 'none'"
+
+  tryton_state_periods:
+    takes: {invoice: map, notes: list, spans: map, request: figures_request, since: text}
+    returns: [service_period]
+    let:
+      currency: invoice.currency.code
+      day: tryton_to_date(invoice.invoice_date)
+      lines: "invoice.line_lines.map(line, merge({'id': string(line.id), 'net': tryton_money(line.amount, currency)}, default(spans[string(line.id)], {})))"
+      stated: {id: "'billing-' + to_key(invoice.number)", number: invoice.number, at: tryton_start_of(day), day: day, lines: lines}
+      credits: >-
+        notes.map(note, {'id': stated.id, 'number': note.number, 'day': tryton_to_date(note.invoice_date),
+        'lines': note.line_lines.map(line, tryton_state_credited(line, currency))})
+      voided_at: tryton_voided_at(invoice)
+      voided: "voided_at == null ? [] : [merge(stated, {'day': date(voided_at, request.zone), 'lines': lines.map(line, {'line': line.id, 'net': line.net})})]"
+    is: "list_service_periods(stated, credits + voided, request.from, since)"

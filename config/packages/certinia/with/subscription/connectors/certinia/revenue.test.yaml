@@ -29,3 +29,18 @@ cases:
       - answer: {status: 201, body: {id: a11, success: true}}
       - answer: {body: {records: [{Amount__c: -31.13, CurrencyIsoCode: KWD}]}}
     dead: has not stored -31.125 KWD
+
+  - name: a share is stored under the key of its own document, so an equal credit of the same day does not replace it
+    operation: defer_revenue
+    input:
+      reference: billing-A-1
+      lines: [{sku: SEAT, net: -31 EUR, date: 2026-01-15, from: 2026-01-15, until: 2026-02-14, share: 1, share_of: {id: INV-1-C1, net: -31 EUR, reference: INV-1-C1}}]
+    calls:
+      - answer: {body: {records: [{Id: a02, Name: Syncline}]}}
+      - request: {path: /services/data/v62.0/sobjects/RevenueLine__c/Key__c/37c6a4e107a21073e8583c1c61d928b6-0-billed, body: {Amount__c: 31, EndDate__c: 2026-01-15}}
+        answer: {status: 201, body: {id: a11, success: true}}
+      - answer: {body: {records: [{Amount__c: 31, CurrencyIsoCode: EUR}]}}
+      - request: {body: {Amount__c: -31, StartDate__c: 2026-01-15, EndDate__c: 2026-02-14}}
+        answer: {status: 201, body: {id: a12, success: true}}
+      - answer: {body: {records: [{Amount__c: -31, CurrencyIsoCode: EUR}]}}
+    result: {missing: 0}

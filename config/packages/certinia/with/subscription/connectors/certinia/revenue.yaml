@@ -40,7 +40,7 @@ operations:
     expect: []                                        # `save_line` reads each amount back
     steps:
       template: {call: find_template, with: {}}
-      names: {result: "input.lines.map(line, [input.reference, line.date, default(line.sku, ''), '' + line.net].join(' '))"}
+      names: {result: "input.lines.map(line, [default(line.share_of.id, input.reference), line.date, default(line.sku, ''), '' + line.net].join(' '))"}
       # Equal lines are numbered in their order.
       lines:
         result: >-

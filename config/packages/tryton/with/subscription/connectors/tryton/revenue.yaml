@@ -6,7 +6,15 @@
 extends: tryton
 
 checks:
+  balances of customers:
+    when: "system_for('receivables') == system_name()"
+    call: find
+    with: {model: "'account.account'", domain: "tryton_account_domain([default(lookup('tryton', 'gift_card_account', 'value'), '')])", fields: "'id'"}
+    expect: [{that: "size(result.rows) == 1", else: "'gift_card_account names no account, and the balances that customers have in billing are booked on it'"}]
+    fix: Write the code of a liability account into the row gift_card_account of tables/tryton.csv.
+
   deferred revenue:
+    when: "system_for('revenue') == system_name()"
     call: read
     with: {model: "'account.configuration'", id: "1", fields: "'deferred_account_revenue'"}
     expect: [{that: "default(result.deferred_account_revenue, null) != null", else: "'there is no account for deferred revenue'"}]
@@ -16,8 +24,9 @@ operations:
   defer_revenue:
     expect: []                                        # a line is found by its amount
     steps:
-      products: {each: input.lines, expect: [{that: has(item.sku), else: "'a line has a period and no product, which Tryton cannot defer'"}]}
-      fields: {result: "'journal move.date line_lines.amount line_lines.product.code'"}
+      lines: {result: "input.lines.filter(line, !has(line.share_of))"}
+      products: {each: steps.lines, expect: [{that: has(item.sku), else: "'a line has a period and no product, which Tryton cannot defer'"}]}
+      fields: {result: "'reference party journal move.date untaxed_amount line_lines.amount line_lines.account line_lines.product.code ' + tryton_rate_fields()"}
       invoices:
         call: find
         with: {model: "'account.invoice'", domain: "tryton_invoice_domain(input.reference) + [['state', 'in', ['posted', 'paid']]]", fields: steps.fields}
@@ -26,19 +35,21 @@ operations:
         call: find
         with:
           model: "'account.invoice'"
-          domain: "[['origin_invoices', 'in', steps.invoices.rows.map(row, row.id)], ['state', 'in', ['posted', 'paid']]]"
+          domain: >-
+            [['OR', ['origin_invoices', 'in', steps.invoices.rows.map(row, row.id)]] + input.lines.map(line, default(line.share_of.reference, '') != '',
+             tryton_invoice_domain(line.share_of.reference)), ['state', 'in', ['posted', 'paid']]]
           fields: steps.fields
       posted:
         result: >-
           index_by(flatten((steps.invoices.rows + default(steps.notes.rows, [])).map(row, row.line_lines.map(line,
           {'id': line.id, 'journal': row.journal, 'booked_on': tryton_to_date(row.move.date),
           'key': default(line.product.code, '') + ' ' + string(round(tryton_number(line.amount) * 1000, 0))}))), 'key')
-      keys: {result: "input.lines.map(line, line.sku + ' ' + string(round(line.net.amount * 1000, 0)))"}
+      keys: {result: "steps.lines.map(line, line.sku + ' ' + string(round(line.net.amount * 1000, 0)))"}
       # Equal lines are taken in their order.
       found:
         result: >-
           steps.keys.transformList(i, key, default(steps.posted[key][size(steps.keys.transformList(j, other, j < i && other == key, j))], null))
-      known: {result: "input.lines.transformList(i, line, steps.found[i] != null, merge(line, steps.found[i]))"}
+      known: {result: "steps.lines.transformList(i, line, steps.found[i] != null, merge(line, steps.found[i]))"}
       # If its period was closed, an invoice is booked later. The days before that are earned with it.
       deferred:
         each: "steps.known.map(line, line.until.substring(0, 7) > line.booked_on.substring(0, 7), merge(line, {'start': math.greatest(line.from, line.booked_on)}))"
@@ -48,8 +59,52 @@ operations:
           journal: item.journal
           from: item.start
           until: item.until
-          share: "item.share * ((timestamp(item.until) - timestamp(item.start)).getHours() + 24) / ((timestamp(item.until) - timestamp(item.from)).getHours() + 24)"
-    result: {missing: "size(input.lines) - size(steps.known)"}
+          share: "item.share * tryton_days(item.start, item.until) / tryton_days(item.from, item.until)"
+      wholes:
+        each: "index_by(input.lines.map(line, has(line.share_of), {'id': line.share_of.id, 'line': line}), 'id').transformList(id, same, same.map(one, one.line))"
+        result: {lines: item, document: "tryton_find_whole(item[0], default(steps.notes.rows, []) + steps.invoices.rows)"}
+      shared:
+        each: "steps.wholes.filter(one, one.document != null)"
+        call: defer_shares
+        with: {lines: item.lines, document: item.document, invoice: "steps.invoices.rows[0]"}
+    result: {missing: "size(steps.lines) - size(steps.known) + size(steps.wholes.filter(one, one.document == null))"}
+
+  # Tryton defers only a line that has a service as its product. So this posts the moves that it would: one that defers the `lines` of
+  # the `document`, and one for each period that earns them.
+  defer_shares:
+    steps:
+      company: {call: read_company}
+      settings:
+        call: read
+        with: {model: "'account.configuration'", id: "1", fields: "'deferred_account_revenue.party_required'"}
+        expect: [{that: "result.deferred_account_revenue != null", else: "'Tryton has no account for deferred revenue'"}]
+        result: {account: result.deferred_account_revenue.id, party: "tryton_is_set(result.deferred_account_revenue.party_required) ? input.document.party : null"}
+      day: {result: tryton_to_date(input.document.move.date)}
+      shares: {result: "input.lines.map(line, line.until.substring(0, 7) > steps.day.substring(0, 7), tryton_share(line, input.document, input.invoice, steps.company.currency))"}
+      until: {result: "math.greatest(input.lines.map(line, line.until))"}
+      periods:
+        call: find
+        with:
+          model: "'account.period'"
+          domain: >-
+            [['company', '=', tryton_company()], ['type', '=', 'standard'], ['end_date', '>=', tryton_date(steps.day)], ['start_date', '<=', tryton_date(steps.until)]]
+          order: "[['start_date', 'ASC']]"
+          fields: "'start_date end_date'"
+        result: "result.rows.map(row, {'from': math.greatest(steps.day, tryton_to_date(row.start_date)), 'until': tryton_to_date(row.end_date)})"
+      posted:
+        each: "tryton_share_moves('Deferral of ' + input.lines[0].share_of.id, steps.day, steps.shares, steps.periods, steps.settings)"
+        call: book
+        with:
+          kind: "'entry'"
+          reference: item.reference
+          date: item.date
+          total: "money(sum(item.lines.map(line, line.amount > 0, line.amount)), steps.company.currency)"
+          hint: {journal: input.document.journal, origin: "'account.invoice,' + string(input.document.id)", lines: item.lines}
+      complete:
+        expect:
+          - that: "size(steps.shares) == 0 || last(steps.periods).until >= steps.until"
+            else: "'Tryton has no periods up to ' + steps.until + ' yet: create their fiscal year, and try again'"
+    result: {}
 
   # Tryton's form fills in the line's amount in the company's currency.
   defer_line:
