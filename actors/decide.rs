@@ -58,6 +58,8 @@ pub use equivalents::{Shortcut, list_equivalents};
 pub use evidence::{find_changed, find_changed_for_action};
 pub use form::{FormInput, FormRow, HoldForm, OfferedChoice, build_form, preview_corrections};
 pub use history::{DocumentCall, HistorySentence, ToldHistory, tell_history};
+#[doc(hidden)]
+pub use milestones::{STALLED, is_milestone};
 pub use page::{build_action_command, list_actions, list_head};
 #[doc(hidden)]
 pub use rules::foretell_calls;

@@ -78,6 +78,8 @@ pub(crate) struct Invoice {
     /// The record that has issued it; `None` if somebody has in the ERP.
     #[data(null)]
     order: Option<Text>,
+    /// A further record that its order has named, and that hears of its standing and its decisions.
+    listener: Option<Text>,
     /// The standing that its order knows.
     #[data(default)]
     told: InvoiceStanding,
@@ -264,7 +266,7 @@ impl Rules for Invoice {
             Message::Issued(issued) => Next::Enter(self.take_issue(status, issued, turn)?),
             Message::Pay(offer) if self.is_other(&offer.id) => payments::decline_other_invoice(turn)?,
             Message::Pay(offer) => Next::Enter(self.note_offer(offer, turn)?),
-            Message::Release(request) => Next::Enter(self.note_release(request.amount, turn)?),
+            Message::Release(request) => Next::Enter(self.note_release(request, turn)?),
             Message::Debited(debit) => self.take_debit(debit, turn)?,
             Message::CreditDue(_)
             | Message::Credit(_)
@@ -311,8 +313,12 @@ impl Rules for Invoice {
                 self.has_leftover |= turn.has_leftover;
                 self.hold(PaymentRefused, given::describe_refusal(turn, &why)?)
             }
-            Outcome::ReversePayment(Done(())) if status == Reversing => self.finish_reversal()?,
-            Outcome::ReversePayment(Failed(why)) if status == Reversing => {
+            Outcome::ReversePayment(Done(())) | Outcome::BookReturn(Done(())) if status == Reversing => {
+                self.finish_reversal()?
+            }
+            Outcome::ReversePayment(Failed(why)) | Outcome::BookReturn(Failed(why))
+                if status == Reversing =>
+            {
                 self.hold(NotReversed, given::describe_refused_reversal(turn, &why)?)
             }
 
@@ -345,6 +351,7 @@ impl Rules for Invoice {
             | Outcome::BookPayment(_)
             | Outcome::Recover(_)
             | Outcome::ReversePayment(_)
+            | Outcome::BookReturn(_)
             | Outcome::WriteCredit(_)
             | Outcome::PayBack(_)
             | Outcome::BookRefund(_)
@@ -398,7 +405,7 @@ impl Rules for Invoice {
             Reading | CheckingReversal | Reminding | Debiting => self.build_reading(turn)?,
             Paying => self.build_payment()?,
             Recovering => self.build_recovery(turn)?,
-            Reversing => self.build_reversal()?,
+            Reversing => self.build_reversal(turn)?,
             Crediting => self.build_credit_note(turn)?,
             PayingBack => self.build_pay_back(turn)?,
             BookingRefund => self.build_refund(turn)?,
@@ -493,6 +500,7 @@ impl Invoice {
     ) -> RuleResult<InvoiceStatus> {
         self.take_terms_of_collection(&issued, turn)?;
         (self.id, self.order) = (Some(issued.id), turn.sender());
+        self.listener = issued.listener;
         self.issued_on = issued.date.or(self.issued_on);
         self.lines = issued.lines.or_else(|| self.lines.take());
         self.tax_document = issued.tax_document.or_else(|| self.tax_document.take());
@@ -519,6 +527,9 @@ impl Invoice {
     fn tell_order(&mut self, turn: &mut Turn<'_>) -> RuleResult<()> {
         let Some(order) = self.order.clone() else { return Ok(()) };
         self.told = self.standing()?;
+        if let Some(listener) = self.listener.clone() {
+            turn.call(&InvoiceCall::TellListener(listener, StandingChange { status: self.told }));
+        }
         let status = match self.told {
             InvoiceStanding::WrittenOff if self.payments.is_empty() => InvoiceStanding::Credited,
             InvoiceStanding::WrittenOff => InvoiceStanding::Paid,

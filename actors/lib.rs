@@ -18,6 +18,7 @@ pub mod process;
 pub mod rehearse;
 pub mod reports;
 mod rules;
+mod settlement;
 pub mod stream;
 #[cfg(test)]
 mod testing;

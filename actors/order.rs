@@ -255,6 +255,9 @@ impl Order {
             Ended::CalculateTax(reply) => self.end_step(Step::CalculateTax, reply, turn, Self::keep_tax),
             Ended::VoidTax(reply) => self.end_step(Step::VoidTax, reply, turn, Self::forget_tax),
             Ended::BookOrder(reply) => self.end_step(Step::SalesOrder, reply, turn, Self::keep_sales_order),
+            Ended::CorrectAddress(reply) => {
+                self.end_step(Step::Address, reply, turn, |order, (), _| Ok(order.note_address()))
+            }
             Ended::ReduceOrder(reply) => self.end_step(Step::Reduction, reply, turn, record),
             Ended::CancelOrder(reply) => self.end_step(Step::Closing, reply, turn, record),
             Ended::IssueInvoice(reply) => self.end_step(Step::Invoice, reply, turn, Self::keep_invoice),
@@ -269,6 +272,7 @@ impl Order {
             }
             Ended::StopShipment(reply) => self.end_step(Step::StopShipment, reply, turn, Self::keep_stop),
             Ended::ReadDeliveries(reply) => {
+                self.doubt_addresses();
                 self.end_step(Step::ReadDeliveries, reply, turn, Self::keep_delivery)
             }
             Ended::TellShop(reply) => {
@@ -311,7 +315,7 @@ impl Order {
             }
             CallEnd::Failed(why) => self.refuse(given::describe_refusal(turn, &why, &self.sale)?),
             // After a restore, a refusal counts as dead, since the call may have been made before.
-            CallEnd::Dead(why) if step.is_about_stock() => self.refuse(why),
+            CallEnd::Dead(why) if step.is_about_stock() || step == Step::Address => self.refuse(why),
             CallEnd::Dead(_) => OUT_OF_TURN,
         })
     }
@@ -366,6 +370,8 @@ impl Order {
         let is_about_all = matches!(self.plan.topic, Some(Topic::GoLive | Topic::Balance | Topic::Delivery));
         if turn.status == Asking && !is_about_all || self.step.is_about_stock() {
             self.record(turn)
+        } else if self.step == Step::Address {
+            Ok(self.note_address())
         } else if self.step == Step::TellShop {
             Ok(self.note_told())
         } else if self.step.is_document() && self.invoice.is_some() {
@@ -402,6 +408,8 @@ impl Order {
     /// Takes back what an edit or a cancellation has outdated, and then takes the edit.
     fn follow_report(&mut self, turn: &mut OrderTurn<'_, '_>) -> Staged {
         let is_edited = self.is_edited();
+        let has_moved =
+            self.invoice.is_some() && !self.called_off && !self.sale.has_addresses_of(&self.report.order);
         Ok(Some(if let Some(why) = self.report.left_out.clone().filter(|_| self.books.is_empty()) {
             self.skip(why, turn)?
         } else if self.plan.next == Action::LeaveOut {
@@ -412,8 +420,12 @@ impl Order {
             self.call(Step::StopShipment)
         } else if self.taxed.is_some() && self.invoice.is_none() && (self.is_withdrawn() || is_edited) {
             self.call(Step::VoidTax)
+        } else if has_moved {
+            self.follow_move(turn)?
         } else if is_edited {
             self.edit(turn)?
+        } else if !self.misaddressed.is_empty() {
+            self.call(Step::Address)
         } else {
             return Ok(None);
         }))

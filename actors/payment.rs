@@ -6,9 +6,9 @@
 //!  │        └► claiming, expecting, recalling, suggesting ─► unapplied     it looks further
 //!  ├► meeting ─► telling_payout ─► paid_out                                a settlement file has it
 //!  ├► finding_payout ─► telling_payout ─► paid_out                         it is a provider's payout
-//!  └► settling ─► withdrawn                                                it is a refund, or takes a payment back
+//!  └► settling ─► withdrawn ─► returning                                   it is a refund, or takes a payment back
 //!
-//! applied ─► releasing, moving, contested, awaiting_credit, awaiting_refund    it is unapplied, disputed or refunded
+//! applied ─► releasing, moving, contested, awaiting_credit, awaiting_refund    it is unapplied, returned, disputed or refunded
 //! ```
 //! Nearly every input changes a few fields and then calls [`Payment::advance`], which finds the next thing to do.
 //! `config/packages/order-to-cash/processes/payment.yaml` has the holds, deadlines and texts.
@@ -32,8 +32,8 @@ use syncline_model::value::Value;
 use self::PaymentStatus::{
     Applied, AwaitingCredit, AwaitingRefund, BookingOnAccount, Checking, Claiming, Closed, Contested,
     Expecting, Finding, FindingPayout, Meeting, Moving, New, NotPaidBack, NotReleased, Offering, PaidOut,
-    Recalling, Releasing, ReportedTwice, Settling, Suggesting, TellingPayout, Unapplied, Uncovered,
-    Withdrawn,
+    Recalling, Releasing, ReportedTwice, Returning, Settling, Suggesting, TellingPayout, Unapplied,
+    Uncovered, Withdrawn,
 };
 use self::calls::{PaymentCall, PaymentOutcome};
 use self::given::PaymentTrouble;
@@ -76,6 +76,8 @@ pub(crate) enum PaymentStatus {
     /// Waits for an invoice to say whether this debit is its refund.
     Settling,
     Withdrawn,
+    /// Waits for the payment that this debit takes back.
+    Returning,
     ReportedTwice,
     Meeting,
     FindingPayout,
@@ -92,7 +94,7 @@ impl PaymentStatus {
             | NotPaidBack | PaidOut => true,
             New | Finding | Checking | Offering | Claiming | Recalling | Suggesting | BookingOnAccount
             | Releasing | NotReleased | Withdrawn | ReportedTwice | Meeting | FindingPayout
-            | TellingPayout | Moving | Settling | Closed => false,
+            | TellingPayout | Moving | Settling | Returning | Closed => false,
         }
     }
 }
@@ -224,12 +226,18 @@ impl Rules for Payment {
 
             Message::Debited(debit) => self.pass_debit(debit, turn),
             Message::DebitTaken(answer) if status == Settling => self.take_debit_answer(&answer, turn),
+            Message::DebitTaken(answer) if status == Returning && !answer.is_taken => {
+                self.refuse_return(turn)
+            }
+            Message::DebitTaken(answer) if status == Returning => self.take_debit_answer(&answer, turn),
+            Message::Returned(debit) if status.is_at_rest() => self.take_return(status, debit, turn),
 
             Message::Invoiced(_)
             | Message::Unapply { .. }
             | Message::Refunded(_)
             | Message::RefundFailed { .. }
             | Message::RefundBooked(_)
+            | Message::Returned(_)
             | Message::Disputed(_) => Ok(Next::Guarded),
             Message::Taken(_)
             | Message::DebitTaken(_)
@@ -288,6 +296,8 @@ impl Rules for Payment {
             Outcome::MoveDisputed(CallEnd::Failed(why)) => self.take_refused_move(why, turn),
             Outcome::OfferDebit(CallEnd::Ok(receipt)) if receipt.is_ignored() => Ok(self.skip_creditor()),
             Outcome::OfferDebit(CallEnd::Failed(_)) => Ok(self.skip_creditor()),
+            Outcome::AskReturn(CallEnd::Ok(receipt)) if receipt.is_ignored() => self.refuse_return(turn),
+            Outcome::AskReturn(CallEnd::Failed(_)) => self.refuse_return(turn),
 
             Outcome::FindPayouts(CallEnd::Ok(found)) => self.take_payouts(found, turn),
             Outcome::TellPayout(CallEnd::Failed(_)) => self.skip_payout(turn),
@@ -302,6 +312,7 @@ impl Rules for Payment {
             | Outcome::Recall(CallEnd::Ok(_))
             | Outcome::Offer(CallEnd::Ok(_))
             | Outcome::OfferDebit(CallEnd::Ok(_))
+            | Outcome::AskReturn(CallEnd::Ok(_))
             | Outcome::Release(CallEnd::Ok(_)) => Ok(Next::Stay),
             // The other failures open an exception.
             Outcome::FindInvoices(_)
@@ -311,6 +322,7 @@ impl Rules for Payment {
             | Outcome::Recall(_)
             | Outcome::Offer(_)
             | Outcome::OfferDebit(_)
+            | Outcome::AskReturn(_)
             | Outcome::MoveDisputed(_)
             | Outcome::BookOnAccount(_)
             | Outcome::Release(_)
@@ -356,6 +368,7 @@ impl Rules for Payment {
             Answer::MoveAgain if status == Contested => self.move_again(turn),
             Answer::LeaveOnAccount if status == Unapplied => self.leave_on_account(turn),
             Answer::WriteCreditNote if status == Uncovered => self.ask_for_credit(turn),
+            Answer::Returned if status == Withdrawn => Ok(self.begin_return()),
             Answer::BookedByHand if matches!(status, Unapplied | Withdrawn) => self.settle_by_hand(turn),
             Answer::BookedByHand if matches!(status, Uncovered | NotPaidBack) => self.explain_by_hand(turn),
             Answer::BookedByHand if status == ReportedTwice => self.advance(turn),
@@ -363,6 +376,7 @@ impl Rules for Payment {
             | Answer::MoveAgain
             | Answer::LeaveOnAccount
             | Answer::WriteCreditNote
+            | Answer::Returned
             | Answer::BookedByHand => Ok(Next::OutOfTurn),
         }
     }
@@ -379,6 +393,7 @@ impl Rules for Payment {
             Releasing => self.build_release()?,
             Moving => self.build_move(turn)?,
             Settling => self.build_debit(turn)?,
+            Returning => self.build_return(turn)?,
             Meeting => self.build_meeting()?,
             FindingPayout => PaymentCall::FindPayouts { amount: self.amount.clone(), date: self.date },
             TellingPayout => self.build_payout_letter()?,
@@ -398,7 +413,8 @@ impl Rules for Payment {
     }
 
     fn find_request(status: PaymentStatus, _: &Value) -> Option<&'static str> {
-        (status == Offering).then_some("offer").or_else(|| (status == Releasing).then_some("release"))
+        let requests = [(Offering, "offer"), (Releasing, "release"), (Returning, "ask_return")];
+        requests.into_iter().find_map(|(waiting, letter)| (waiting == status).then_some(letter))
     }
 
     fn presume_result(effect: &str) -> Option<Value> {

@@ -71,7 +71,12 @@ pub(crate) enum PayoutMessage {
     Received(StatedPayout),
     /// The same, for a payout that is reported already.
     #[data(name = "payout.confirm")]
-    Confirm { date: Date },
+    Confirm {
+        date: Date,
+        /// True if a person has had that line booked as a payout already.
+        #[data(default)]
+        is_booked: bool,
+    },
     #[data(name = "payout.failed")]
     Failed { reason: Text },
     /// A person says what the clearing account has for the converted lines.
@@ -188,7 +193,8 @@ impl Rules for Payout {
                 self.take(stated);
                 self.read_lines(turn)
             }
-            PayoutMessage::Confirm { date } if is_expected => {
+            PayoutMessage::Confirm { is_booked: true, .. } if is_expected => Ok(Next::Enter(BookedByHand)),
+            PayoutMessage::Confirm { date, .. } if is_expected => {
                 self.date = Some(date);
                 self.read_lines(turn)
             }

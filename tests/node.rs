@@ -30,6 +30,7 @@ mod rights;
 mod search;
 mod sight;
 mod spreadsheets;
+mod stalls;
 mod tie_outs;
 mod upkeep;
 mod versions;

@@ -1,8 +1,10 @@
 //! Compares the facts of one month. Each submodule forms the groups of one area, and adds them to the sheet.
 
+mod accounts;
 mod bank;
 mod chargebacks;
 mod clearing;
+mod deferrals;
 mod documents;
 mod group;
 mod links;
@@ -10,6 +12,7 @@ mod matching;
 mod money;
 mod open_orders;
 mod others;
+mod providers;
 mod sheet;
 mod stock;
 mod summaries;
@@ -63,6 +66,8 @@ pub fn compare(
         bank::compare(&links, &mut sheet);
         money::compare_gift_cards(&links, &mut sheet);
         others::compare(&links, &mut sheet);
+        accounts::compare(&links, &mut sheet);
+        deferrals::compare(&links, &mut sheet);
         stock::compare(&links, &mut sheet);
     }
     sheet.into_report()
@@ -76,6 +81,7 @@ impl MonthInputs<'_> {
             .iter()
             .filter(|one| one.via != Tender::Bank && one.amount.amount.is_sign_positive());
         match self.plan.rules.invoiced_when {
+            _ if sale.is_trashed => None,
             InvoicedWhen::PaidOrShipped => paid.map(|one| one.time).chain(sale.shipped).min(),
             InvoicedWhen::Placed => Some(sale.placed),
             InvoicedWhen::Shipped => sale.shipped,

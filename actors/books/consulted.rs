@@ -16,16 +16,18 @@ use crate::record::PageRecord;
 #[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConsultedRecord {
-    /// `order`, `invoice` or `payout`, as the main company names them.
+    /// `order`, `invoice`, `payout` or `settlement_line`, as the main company names them.
     pub process: &'static str,
     pub key: SmolStr,
 }
 
-/// Returns the record that has made a reference: an invoice for `-C` or `-W` with a hexadecimal mark, and a payout for `-X`.
+/// Returns the record that has made a reference: an invoice for `-C` or `-W` with a hexadecimal mark, a payout for `-X`, and a line of
+/// a settlement file for `-L`.
 fn find_maker(reference: &str, plan: &TieOutPlan) -> Option<ConsultedRecord> {
     let (key, ending) = reference.strip_prefix(&*plan.prefix)?.rsplit_once('-')?;
     let process = match ending.split_at_checked(1)? {
         ("X", "") => "payout",
+        ("L", "") => "settlement_line",
         ("C" | "W", mark) if u64::from_str_radix(mark, 16).is_ok() => "invoice",
         _ => return None,
     };
@@ -50,7 +52,9 @@ impl TieOutFacts {
                 || sale.goods.iter().flatten().any(|one| one.quantity.is_sign_negative())
         };
         let orders = self.sales.iter().filter(is_doubtful);
-        let references = self.entries.iter().flat_map(|entry| &entry.labels.references);
+        let deferrals = self.deferrals.iter().flatten().map(|one| &one.labels);
+        let labels = self.entries.iter().map(|entry| &entry.labels).chain(deferrals);
+        let references = labels.flat_map(|labels| &labels.references);
         (orders.map(|sale| ConsultedRecord { process: "order", key: sale.origin.id.clone() }))
             .chain(references.filter_map(|reference| find_maker(reference, plan)))
             .collect()

@@ -26,6 +26,13 @@ pub struct TieOutFacts {
     /// `None` if the ERP keeps no stock.
     pub(crate) stock_moves: Option<Vec<StockMove>>,
     pub(crate) services: HashSet<SmolStr>,
+    pub(crate) periods: Vec<ServicePeriod>,
+    /// `None` if the ERP does not defer revenue for us.
+    pub(crate) deferrals: Option<Vec<BookedDeferral>>,
+    /// An invoice from before this day need not be deferred.
+    pub(crate) deferred_since: Option<Date>,
+    /// By the id of its entry.
+    pub(crate) misplaced: HashMap<SmolStr, Vec<MisplacedRevenue>>,
     pub(crate) bank_lines: Vec<StatementLine>,
     /// The amount and the kind of each booking that was decided in Syncline, by its reference.
     pub(crate) decisions: HashMap<SmolStr, (Decimal, SmolStr)>,
@@ -99,6 +106,7 @@ pub(crate) struct StatedSale {
     pub(crate) cancelled: Option<FactTime>,
     pub(crate) amount: TaxedAmount,
     pub(crate) is_untaxed: bool,
+    pub(crate) is_trashed: bool,
     pub(crate) gift_cards: Decimal,
     pub(crate) tips: Decimal,
     /// The worth of each shipment.
@@ -151,6 +159,8 @@ pub(crate) enum ProviderLineKind {
     Refund,
     Fee,
     Payout,
+    /// A chargeback or its reversal that is booked with the account for disputes, and so with no order.
+    Disputed,
     Other,
 }
 
@@ -252,6 +262,37 @@ pub(crate) struct StockMove {
     pub(crate) quantity: Decimal,
 }
 
+/// A line of an invoice or, with a minus, of a credit note, with the days of its service.
+#[derive(Debug)]
+pub(crate) struct ServicePeriod {
+    /// Its id is that of its sale.
+    pub(crate) origin: RecordOrigin,
+    pub(crate) day: Date,
+    pub(crate) net: MoneyAmount,
+    /// The net amount of the line that it credits, or else its own.
+    pub(crate) of: Decimal,
+    pub(crate) from: Date,
+    pub(crate) until: Date,
+}
+
+/// An entry on the account for deferred revenue.
+#[derive(Debug)]
+pub(crate) struct BookedDeferral {
+    pub(crate) origin: RecordOrigin,
+    pub(crate) day: Date,
+    pub(crate) labels: EntryLabels,
+    /// Positive if it defers.
+    pub(crate) amount: MoneyAmount,
+}
+
+/// Revenue on another account than the ERP's settings give it.
+#[derive(Debug)]
+pub(crate) struct MisplacedRevenue {
+    pub(crate) amount: MoneyAmount,
+    pub(crate) account: SmolStr,
+    pub(crate) instead_of: SmolStr,
+}
+
 impl BookedEntry {
     pub(crate) fn list_lines(&self, account: AccountKind) -> impl Iterator<Item = &BookedLine> {
         self.lines.iter().filter(move |line| line.account == account)
@@ -295,6 +336,7 @@ impl TieOutFacts {
         );
         why.truncate(why.trim_end_matches([' ', ':']).len());
         self.sales.retain(|sale| sale.origin.system != system);
+        self.periods.retain(|period| period.origin.system != system);
         self.provider_lines.retain(|line| line.origin.system != system || !line.filed_by.is_empty());
         self.unread.insert(system, why);
     }
@@ -338,6 +380,9 @@ impl TieOutFacts {
         keep_last(&mut self.entries, |entry| identify(&entry.origin));
         keep_last(&mut self.open_items, |item| (0, format!("{} {}", item.origin.id, item.open).into()));
         keep_last(&mut self.bank_lines, |line| (0, line.id.clone()));
+        if let Some(deferrals) = &mut self.deferrals {
+            keep_last(deferrals, |one| identify(&one.origin));
+        }
         if let Some(moves) = &mut self.stock_moves {
             keep_last(moves, |one| identify(&one.origin));
         }

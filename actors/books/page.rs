@@ -8,9 +8,9 @@ use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::facts::{
-    AccountKind, BookedEntry, BookedLine, BookedTax, DocumentLink, EntryKind, OlderItem, ProviderLine,
-    ProviderLineKind, RecordOrigin, StatedCredit, StatedGoods, StatedPayment, StatedSale, StatementLine,
-    StockMove, TaxedAmount, Tender, TieOutFacts,
+    AccountKind, BookedDeferral, BookedEntry, BookedLine, BookedTax, DocumentLink, EntryKind,
+    MisplacedRevenue, OlderItem, ProviderLine, ProviderLineKind, RecordOrigin, ServicePeriod, StatedCredit,
+    StatedGoods, StatedPayment, StatedSale, StatementLine, StockMove, TaxedAmount, Tender, TieOutFacts,
 };
 use crate::labels::{CustomerKeys, EntryLabels};
 use crate::plan::{SystemPart, TieOutPlan};
@@ -85,6 +85,7 @@ impl TieOutFacts {
         match plan.systems[system].part {
             SystemPart::Shop | SystemPart::SharedShop => {
                 self.sales.extend(page.read_all("sales", PageRecord::to_sale)?);
+                self.periods.extend(page.read_all("service_periods", PageRecord::to_period)?);
                 for goods in self.sales[known.0..].iter_mut().flat_map(|sale| sale.goods.iter_mut().flatten())
                 {
                     goods.sku = plan.skus.get(&*goods.sku).map_or_else(|| goods.sku.clone(), Into::into);
@@ -98,6 +99,16 @@ impl TieOutFacts {
                 let mut entries = page.read_all("entries", PageRecord::to_entry)?;
                 self.share_taxes(&mut entries);
                 self.entries.extend(entries);
+                for (id, misplaced) in page.read_all("entries", PageRecord::to_misplaced)? {
+                    if misplaced.is_empty() {
+                        self.misplaced.remove(&id);
+                    } else {
+                        self.misplaced.insert(id, misplaced);
+                    }
+                }
+                page.extend_known("deferrals", &mut self.deferrals, PageRecord::to_deferral)?;
+                let since = page.read_optional("deferred_since", PageRecord::read_day)?;
+                self.deferred_since = since.or(self.deferred_since);
                 self.open_items.extend(page.read_all("open_items", PageRecord::to_older_item)?);
                 self.services.extend(page.read_texts("services"));
                 page.extend_known("clearing_before", &mut self.clearing_before, PageRecord::to_money)?;
@@ -172,6 +183,7 @@ impl TieOutFacts {
             "charge" => ProviderLineKind::Charge,
             "refund" => ProviderLineKind::Refund,
             "fee" => ProviderLineKind::Fee,
+            "disputed" => ProviderLineKind::Disputed,
             _ => ProviderLineKind::Other,
         };
         let number =
@@ -187,7 +199,11 @@ impl TieOutFacts {
                 amount
             },
             fee,
-            labels: line.to_labels(),
+            labels: if kind == ProviderLineKind::Disputed {
+                EntryLabels::default()
+            } else {
+                line.to_labels()
+            },
             payout: line.read_text("payout"),
             chargeback: SmolStr::default(),
             is_lost: false,
@@ -279,6 +295,7 @@ impl PageRecord<'_> {
             shipped: self.read_optional("shipped_at", Self::read_time)?,
             cancelled: self.read_optional("cancelled_at", Self::read_time)?,
             is_untaxed: self.is_set("untaxed"),
+            is_trashed: self.is_set("trashed"),
             gift_cards: read_share("gift_cards")?,
             tips: read_share("tips")?,
             parts: self.read_all("parts", to_part)?.into(),
@@ -354,6 +371,35 @@ impl PageRecord<'_> {
             tax: self.get("tax").map(to_tax).transpose()?,
             settles: self.read_text("settles"),
             group: self.read_text("group"),
+        })
+    }
+
+    fn to_misplaced(&self) -> Result<(SmolStr, Vec<MisplacedRevenue>), String> {
+        let read = |one: &Self| {
+            let (account, instead_of) = (one.read_text("account"), one.read_text("instead_of"));
+            Ok(MisplacedRevenue { amount: one.read_money("amount")?, account, instead_of })
+        };
+        Ok((self.read_text("id"), self.read_all("misplaced", read)?))
+    }
+
+    fn to_period(&self) -> Result<ServicePeriod, String> {
+        let net = self.read_money("net")?;
+        Ok(ServicePeriod {
+            origin: self.to_origin()?,
+            day: self.read_day("day")?,
+            of: self.read_optional("of", Self::read_money)?.map_or(net.amount, |of| of.amount),
+            net,
+            from: self.read_day("from")?,
+            until: self.read_day("until")?,
+        })
+    }
+
+    fn to_deferral(&self) -> Result<BookedDeferral, String> {
+        Ok(BookedDeferral {
+            origin: self.to_origin()?,
+            day: self.read_day("day")?,
+            labels: self.to_labels(),
+            amount: self.read_money("amount")?,
         })
     }
 

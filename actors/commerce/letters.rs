@@ -34,6 +34,8 @@ pub(crate) struct IssuedInvoice {
     #[data(null)]
     pub(crate) read: Option<FirstReading>,
     pub(crate) lines: Option<PostedLines>,
+    /// The id of a further record that wants to hear of it.
+    pub(crate) listener: Option<Text>,
 }
 
 /// The ERP's answer to the issue of an invoice, which saves its first reading.
@@ -89,7 +91,7 @@ pub(crate) struct TakenPayment {
 }
 
 /// `bank.debited`: money has left the bank account, and may be a refund that the receiver waits for.
-#[derive(Debug, Data)]
+#[derive(Debug, Clone, Data)]
 pub(crate) struct BankDebit {
     /// The id of its line's record, which gets the answer.
     pub(crate) debit: Text,
@@ -104,10 +106,11 @@ pub(crate) struct TakenDebit {
     pub(crate) is_taken: bool,
 }
 
-/// `invoice.release`: a payment asks for its money back, because a person unapplies it.
+/// `invoice.release`: a payment asks for its money back, because a person unapplies it or the bank has returned it.
 #[derive(Debug, Data)]
 pub(crate) struct ReleaseRequest {
     pub(crate) amount: Funds,
+    pub(crate) returned: Option<BankDebit>,
 }
 
 /// `invoice.released`: the answer to a [`ReleaseRequest`].

@@ -1,11 +1,12 @@
 //! Writes the credit notes of an invoice: for a refund, an edit or a cancellation, on a person's word, and for a transfer that falls short.
 
+use jiff::civil::Date;
 use rust_decimal::Decimal;
 use syncline_model::hash::Hash;
 
 use super::InvoiceStatus::{self, CreditRefused, Crediting, Miscredited, OtherInvoice};
 use super::given::{self, LineCredit};
-use super::messages::{CreditCommand, InvoiceCall, WrittenCreditNote};
+use super::messages::{CreditCommand, DecisionNews, InvoiceCall, InvoiceCorrection, WrittenCreditNote};
 use super::refunds::choose_refund;
 use super::{Invoice, parts};
 use crate::commerce::{
@@ -297,7 +298,7 @@ impl Invoice {
     pub(super) fn build_credit_note(&self, turn: &Turn<'_>) -> RuleResult<InvoiceCall> {
         let (erp, wanted, credit) = (self.erp()?, self.request()?, self.credit()?);
         let is_whole = wanted.amount.as_ref().unwrap_or(&erp.total) == credit;
-        Ok(InvoiceCall::WriteCredit {
+        Ok(InvoiceCall::WriteCredit(InvoiceCorrection {
             reference: self.name_credit_note(turn)?,
             invoice_id: self.id()?,
             customer_id: erp.customer_id.clone(),
@@ -305,13 +306,17 @@ impl Invoice {
             reason: wanted.reason.clone(),
             parts: self.credit_parts()?.to_vec(),
             total: credit.clone(),
-            apply: require(self.applied.clone(), "applied")?,
+            apply: Some(require(self.applied.clone(), "applied")?),
             goods: wanted.goods.clone().filter(|_| is_whole),
             purpose: wanted.purpose,
-        })
+        }))
     }
 
-    pub(super) fn record_credit_note(&mut self, note: &WrittenCreditNote, turn: &Turn<'_>) -> RuleResult<()> {
+    pub(super) fn record_credit_note(
+        &mut self,
+        note: &WrittenCreditNote,
+        turn: &mut Turn<'_>,
+    ) -> RuleResult<()> {
         let parts = require(self.credit_parts.as_deref(), "credit_parts")?;
         let kind = self.wanted.as_ref().and_then(|wanted| match wanted.purpose {
             Some(CreditPurpose::WriteOff) => Some(DecidedKind::WriteOff),
@@ -325,10 +330,26 @@ impl Invoice {
         self.credited.extend_from_slice(parts);
         if let Some(kind) = kind {
             let (reference, amount) = (self.name_credit_note(turn)?, self.credit()?.clone());
-            self.decided.push(DecidedBooking { reference, amount, kind });
+            let net = -&amount.zero().plus_all(parts.iter().map(|part| &part.net))?;
+            self.note_decision(DecidedBooking { reference, amount, kind }, self.request()?.date, net, turn);
         }
         self.credit_note_id = Some(note.id.clone());
         Ok(())
+    }
+
+    /// Keeps a decided document for the tie-out, and tells the listener, which may have deferred that revenue.
+    pub(super) fn note_decision(
+        &mut self,
+        decided: DecidedBooking,
+        date: Date,
+        net: Funds,
+        turn: &mut Turn<'_>,
+    ) {
+        if let Some(listener) = self.listener.clone() {
+            let news = DecisionNews { reference: decided.reference.clone(), kind: decided.kind, date, net };
+            turn.call(&InvoiceCall::TellDecision(listener, news));
+        }
+        self.decided.push(decided);
     }
 
     /// Goes on only if the ERP has booked the total and the tax that it was given.

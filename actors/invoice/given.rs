@@ -27,6 +27,7 @@ given! {
     fn prefix() -> Text;
     fn today() -> Date;
     fn can_reverse() -> bool;
+    fn can_book_return() -> bool;
     fn can_recover() -> bool;
     fn can_refund_tax() -> bool;
     fn can_pay_back() -> bool;

@@ -8,9 +8,9 @@ use super::InvoiceStatus::{
     Unpaid, Unreadable,
 };
 use crate::commerce::{
-    BankDebit, BookedRefund, CreditPurpose, CreditRequest, CreditedGoods, ErpInvoice, IssuedInvoice,
-    PaymentOffer, PaymentToBook, ReleaseRequest, ReleasedPayment, StandingChange, TakenDebit, TakenPayment,
-    TaxPart,
+    BankDebit, BookedRefund, CreditPurpose, CreditRequest, CreditedGoods, DecidedKind, ErpInvoice,
+    IssuedInvoice, PaymentOffer, PaymentToBook, ReleaseRequest, ReleasedPayment, StandingChange, TakenDebit,
+    TakenPayment, TaxPart,
 };
 use crate::rules::{CallEnd, Data, Funds, Incoming, Kept, Outgoing, Text};
 
@@ -72,29 +72,19 @@ pub(crate) enum InvoiceCall {
         date: Date,
         amount: Funds,
     },
+    BookReturn {
+        reference: Text,
+        payment: Text,
+        invoice_id: Text,
+        customer_id: Text,
+        date: Date,
+        amount: Funds,
+    },
     AnswerRelease(Text, ReleasedPayment),
-    WriteCredit {
-        reference: Text,
-        invoice_id: Text,
-        customer_id: Text,
-        date: Date,
-        reason: Text,
-        parts: Vec<TaxPart>,
-        total: Funds,
-        apply: Funds,
-        goods: Option<Vec<CreditedGoods>>,
-        purpose: Option<CreditPurpose>,
-    },
-    Recover {
-        reference: Text,
-        invoice_id: Text,
-        customer_id: Text,
-        date: Date,
-        reason: Text,
-        parts: Vec<TaxPart>,
-        total: Funds,
-        purpose: CreditPurpose,
-    },
+    WriteCredit(InvoiceCorrection),
+    Recover(InvoiceCorrection),
+    TellDecision(Text, DecisionNews),
+    TellListener(Text, StandingChange),
     RefundTax {
         reference: Text,
         document: Text,
@@ -149,12 +139,39 @@ pub(crate) enum InvoiceOutcome {
     Read(CallEnd<Kept<ErpInvoice>>),
     BookPayment(CallEnd),
     ReversePayment(CallEnd),
+    BookReturn(CallEnd),
     Recover(CallEnd<WrittenInvoice>),
     WriteCredit(CallEnd<WrittenCreditNote>),
     PayBack(CallEnd),
     BookRefund(CallEnd),
     CreateLink(CallEnd<CreatedLink>),
     Collect(CallEnd),
+}
+
+/// A credit note, or a further invoice that takes one back.
+#[derive(Debug, Data)]
+pub(crate) struct InvoiceCorrection {
+    pub(super) reference: Text,
+    pub(super) invoice_id: Text,
+    pub(super) customer_id: Text,
+    pub(super) date: Date,
+    pub(super) reason: Text,
+    pub(super) parts: Vec<TaxPart>,
+    pub(super) total: Funds,
+    /// Of a credit note, the amount that is set against the invoice.
+    pub(super) apply: Option<Funds>,
+    pub(super) goods: Option<Vec<CreditedGoods>>,
+    pub(super) purpose: Option<CreditPurpose>,
+}
+
+/// `invoice.decided`: a document that the invoice's source does not know of.
+#[derive(Debug, Data)]
+pub(crate) struct DecisionNews {
+    pub(super) reference: Text,
+    pub(super) kind: DecidedKind,
+    pub(super) date: Date,
+    /// Negative for a credit.
+    pub(super) net: Funds,
 }
 
 /// A credit note as the ERP has booked it.

@@ -1,4 +1,4 @@
-//! Books the payments of an invoice, and takes them back when a person unapplies one.
+//! Books the payments of an invoice, and takes them back when a person unapplies one or the bank returns it.
 
 use jiff::civil::Date;
 
@@ -6,8 +6,8 @@ use super::InvoiceStatus::{self, NotReversed, Paying, Reversing};
 use super::messages::InvoiceCall;
 use super::{Invoice, given};
 use crate::commerce::{
-    BookedPayment, ErpInvoice, InvoiceMatch, PaymentChannel, PaymentOffer, PaymentToBook, ReleasedPayment,
-    TakenPayment,
+    BankDebit, BookedPayment, ErpInvoice, InvoiceMatch, PaymentChannel, PaymentOffer, PaymentToBook,
+    ReleaseRequest, ReleasedPayment, TakenPayment,
 };
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
@@ -25,13 +25,14 @@ pub(super) struct OfferedPayment {
     text: Text,
 }
 
-/// A payment that a person unapplies. It gets back only what the ERP has taken off the invoice.
+/// A payment that is unapplied or returned. It gets back only what the ERP has taken off the invoice.
 #[derive(Debug, Data)]
 pub(super) struct PaymentRelease {
     payment: Text,
     amount: Funds,
     /// The part that is reversed.
     done: Funds,
+    returned: Option<BankDebit>,
 }
 
 /// Answers a payment that is meant for another invoice with the same number.
@@ -145,9 +146,14 @@ impl Invoice {
         turn.call(&InvoiceCall::AnswerPayment(offer.payment, answer));
     }
 
-    pub(super) fn note_release(&mut self, amount: Funds, turn: &Turn<'_>) -> RuleResult<InvoiceStatus> {
+    pub(super) fn note_release(
+        &mut self,
+        request: ReleaseRequest,
+        turn: &Turn<'_>,
+    ) -> RuleResult<InvoiceStatus> {
+        let ReleaseRequest { amount, returned } = request;
         let payment = require(turn.sender(), "release.payment")?;
-        self.release = Some(PaymentRelease { payment, done: amount.zero(), amount });
+        self.release = Some(PaymentRelease { payment, done: amount.zero(), amount, returned });
         Ok(self.read_again())
     }
 
@@ -158,7 +164,11 @@ impl Invoice {
             Text::default()
         } else if self.is_bound(release)? {
             given::describe_bound_payment(turn)?
-        } else if given::can_reverse(turn)? {
+        } else if if release.returned.is_some() {
+            given::can_book_return(turn)?
+        } else {
+            given::can_reverse(turn)?
+        } {
             return Ok(Some(Reversing));
         } else {
             return Ok(Some(self.hold(NotReversed, given::describe_no_reversal(turn)?)));
@@ -180,9 +190,22 @@ impl Invoice {
         require(self.payments.iter().rfind(|one| one.payment == release.payment), "payments")
     }
 
-    pub(super) fn build_reversal(&self) -> RuleResult<InvoiceCall> {
+    /// A return has the key of its line on the statement, and the count of the booking that it takes back.
+    pub(super) fn build_reversal(&self, turn: &Turn<'_>) -> RuleResult<InvoiceCall> {
         let BookedPayment { reference, date, amount, .. } = self.find_next_reversal()?.clone();
-        Ok(InvoiceCall::ReversePayment { reference, invoice_id: self.id()?, date, amount })
+        let Some(debit) = self.release.as_ref().and_then(|release| release.returned.as_ref()) else {
+            return Ok(InvoiceCall::ReversePayment { reference, invoice_id: self.id()?, date, amount });
+        };
+        let key = debit.debit.split_once('/').map_or("", |(_, key)| key);
+        let count = reference.rsplit('-').next().unwrap_or_default();
+        Ok(InvoiceCall::BookReturn {
+            reference: format!("{}{key}-{count}", given::prefix(turn)?).into(),
+            payment: reference,
+            invoice_id: self.id()?,
+            customer_id: self.erp()?.customer_id.clone(),
+            date: debit.date,
+            amount,
+        })
     }
 
     /// Believes a person's reversal once the ERP shows it. It may also have been made before the payment was unapplied here.

@@ -5,7 +5,7 @@ use syncline_model::hash::Hash;
 
 use super::InvoiceStatus::{self, Recovering};
 use super::credits::MARK_DIGITS;
-use super::messages::{InvoiceCall, WrittenInvoice};
+use super::messages::{InvoiceCall, InvoiceCorrection, WrittenInvoice};
 use super::{Invoice, given, parts};
 use crate::commerce::{CreditPurpose, DecidedBooking, DecidedKind, InvoiceMatch, TaxPart};
 use crate::rules::{Funds, RuleResult, Text, Turn, require};
@@ -47,7 +47,7 @@ impl Invoice {
 
     pub(super) fn build_recovery(&self, turn: &Turn<'_>) -> RuleResult<InvoiceCall> {
         let erp = self.erp()?;
-        Ok(InvoiceCall::Recover {
+        Ok(InvoiceCall::Recover(InvoiceCorrection {
             reference: self.name_recovery(turn)?,
             invoice_id: self.id()?,
             customer_id: erp.customer_id.clone(),
@@ -55,8 +55,10 @@ impl Invoice {
             reason: given::name_recovery(turn, &erp.number)?,
             parts: self.list_recovered_parts()?,
             total: require(self.taken.clone(), "taken")?,
-            purpose: CreditPurpose::WriteOff,
-        })
+            apply: None,
+            goods: None,
+            purpose: Some(CreditPurpose::WriteOff),
+        }))
     }
 
     pub(super) fn finish_recovery(
@@ -67,12 +69,11 @@ impl Invoice {
         let (open, reference) = (require(self.taken.clone(), "taken")?, self.name_recovery(turn)?);
         // A payment that was unapplied finds its further invoice again.
         if self.decided.iter().all(|known| known.reference != reference) {
-            self.recovered.extend(self.list_recovered_parts()?);
-            self.decided.push(DecidedBooking {
-                reference,
-                amount: open.clone(),
-                kind: DecidedKind::Recovery,
-            });
+            let parts = self.list_recovered_parts()?;
+            let net = open.zero().plus_all(parts.iter().map(|part| &part.net))?;
+            self.recovered.extend(parts);
+            let decided = DecidedBooking { reference, amount: open.clone(), kind: DecidedKind::Recovery };
+            self.note_decision(decided, self.offer()?.date, net, turn);
         }
         self.redirect_offer(InvoiceMatch { id, number, customer: None, open }, turn);
         Ok(self.read_again())

@@ -35,6 +35,11 @@ impl Order {
                 order: self.write_planned_order(),
                 hint: self.find_hint(turn),
             },
+            Step::Address => OrderCall::CorrectAddress {
+                id: require(self.misaddressed.last(), "misaddressed")?.clone(),
+                customer_id: self.require_customer()?,
+                order,
+            },
             Step::Reduction => {
                 posting.map(|one| OrderCall::ReduceOrder { id: one.id.clone(), goods: list_goods(one) })?
             }

@@ -154,7 +154,7 @@ impl Order {
             && !self.has_left(true)
     }
 
-    /// A shop may restate the lines of an order that is cancelled unpaid. Once it is invoiced, a new address books nothing.
+    /// A shop may restate the lines of an order that is cancelled unpaid. Once it is invoiced, a new address is no edit.
     pub(super) fn is_edited(&self) -> bool {
         if self.is_called_off() && self.report.list_payments().is_empty() {
             false

@@ -125,6 +125,12 @@ pub(crate) struct Order {
     pub(super) shipped: bool,
     #[data(null)]
     pub(super) shipped_on: Option<Date>,
+    /// True if its delivery address was corrected after its invoice.
+    #[data(sparse)]
+    pub(super) has_moved: bool,
+    /// The ids of the sales orders that do not have its corrected addresses yet.
+    #[data(sparse)]
+    pub(super) misaddressed: Vec<Text>,
     /// The id in the warehouse system.
     #[data(null)]
     pub(super) shipment_id: Option<Text>,
@@ -177,6 +183,7 @@ pub(super) enum OrderStep {
     CalculateTax,
     VoidTax,
     SalesOrder,
+    Address,
     Reduction,
     Closing,
     Invoice,

@@ -69,6 +69,7 @@ given! {
     fn can_find_documents() -> bool;
     fn can_find_customer() -> bool;
     fn can_reduce() -> bool;
+    fn can_correct_address() -> bool;
     fn can_deliver_some() -> bool;
     fn can_return_all() -> bool;
     fn can_return_some() -> bool;

@@ -62,6 +62,7 @@ impl Order {
                 paid: self.paying.as_ref().map(|payment| self.to_booked(payment, turn)).transpose()?,
                 read: self.find_first_reading(turn)?,
                 lines,
+                listener: self.report.listener.clone(),
             };
             turn.call(&OrderCall::OpenInvoice(to_key(&invoice.number), letter));
         }

@@ -83,6 +83,32 @@ impl Order {
         Ok(PLAN)
     }
 
+    /// Takes the addresses of a report after the invoice. They book nothing, but later invoices and open deliveries get them.
+    pub(super) fn follow_move(&mut self, turn: &OrderTurn<'_, '_>) -> Moved {
+        let before = self.sale.ship_to.clone();
+        self.sale.edit(|sale| sale.take_addresses(&self.report.order));
+        if before.is_some() && before == self.sale.ship_to {
+            return Ok(PLAN);
+        }
+        self.has_moved = self.customer_id.is_some() && given::can_correct_address(turn)?;
+        self.doubt_addresses();
+        let is_in_warehouse = self.shipment_id.is_some() && !self.left_warehouse;
+        Ok(if is_in_warehouse { self.call(OrderStep::StopShipment) } else { PLAN })
+    }
+
+    /// Has the open deliveries of an order that has moved corrected. An ERP may give each backorder the first address again.
+    pub(super) fn doubt_addresses(&mut self) {
+        if self.has_moved {
+            self.misaddressed =
+                self.books.as_planned().list_undelivered().map(|one| one.id.clone()).collect();
+        }
+    }
+
+    pub(super) fn note_address(&mut self) -> OrderMove {
+        self.misaddressed.pop();
+        PLAN
+    }
+
     /// Adds the plan's postings to the books.
     pub(super) fn record(&mut self, turn: &mut OrderTurn<'_, '_>) -> Moved {
         for posting in &self.plan.postings {

@@ -38,6 +38,7 @@ pub(crate) struct OrderReport {
     pub(super) since: Option<Text>,
     pub(super) payments: Option<Vec<Kept<ReportedPayment>>>,
     pub(super) refunds: Option<Vec<ReportedRefund>>,
+    pub(super) listener: Option<Text>,
     pub(super) shop_goods: Option<ReportedGoods>,
 }
 
@@ -334,6 +335,15 @@ impl PlacedOrder {
             line.edit(|line| (line.tax, line.tax_rate) = (Some(one.tax), Some(one.tax_rate)));
         }
         Ok(())
+    }
+
+    pub(super) fn has_addresses_of(&self, other: &Self) -> bool {
+        self.ship_to == other.ship_to && self.customer.address == other.customer.address
+    }
+
+    pub(super) fn take_addresses(&mut self, newer: &Self) {
+        self.customer.edit(|customer| customer.address.clone_from(&newer.customer.address));
+        (self.ship_to, self.taxed_in) = (newer.ship_to.clone(), newer.taxed_in.clone());
     }
 
     /// Takes the customer and the extra fields of a newer report. Its lines get theirs only if they are still the same goods.

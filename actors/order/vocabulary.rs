@@ -131,6 +131,11 @@ pub(crate) enum OrderCall {
         order: Value,
         hint: Option<Value>,
     },
+    CorrectAddress {
+        id: Text,
+        customer_id: Text,
+        order: Value,
+    },
     ReduceOrder {
         id: Text,
         goods: Vec<SkuQuantity>,
@@ -263,6 +268,7 @@ pub(crate) enum OrderOutcome {
     CalculateTax(CallEnd<CalculatedTax>),
     VoidTax(CallEnd),
     BookOrder(CallEnd<BookedSalesOrder>),
+    CorrectAddress(CallEnd),
     ReduceOrder(CallEnd),
     CancelOrder(CallEnd),
     IssueInvoice(CallEnd<ErpInvoice>),

@@ -6,7 +6,7 @@ use syncline_books::guess_numbers;
 use super::Payment;
 use super::PaymentStatus::{
     self, BookingOnAccount, Checking, Claiming, Finding, FindingPayout, Moving, Offering, Recalling,
-    Releasing, Settling, Suggesting, TellingPayout,
+    Releasing, Returning, Settling, Suggesting, TellingPayout,
 };
 use super::names::hash_customer;
 use crate::commerce::{
@@ -62,7 +62,8 @@ pub(crate) enum PaymentCall {
     MoveDisputed(ClearingAdjustment),
     OfferDebit(Text, BankDebit),
     PassDebit(Text, BankDebit),
-    DeclineDebit(Text, TakenDebit),
+    AnswerDebit(Text, TakenDebit),
+    AskReturn(Text, BankDebit),
     FindPayouts {
         amount: Funds,
         date: Date,
@@ -80,6 +81,9 @@ pub(crate) enum PaymentCall {
         #[data(receiver)]
         payout: Text,
         date: Date,
+        /// True if a person has had this line booked as a payout of its own.
+        #[data(sparse)]
+        is_booked: bool,
     },
 }
 
@@ -96,6 +100,7 @@ pub(crate) enum PaymentOutcome {
     BookOnAccount(CallEnd),
     MoveDisputed(CallEnd),
     OfferDebit(CallEnd<LetterReceipt>),
+    AskReturn(CallEnd<LetterReceipt>),
     FindPayouts(CallEnd<FoundPayouts>),
     TellPayout(CallEnd<LetterReceipt>),
     ConfirmPayout(CallEnd<LetterReceipt>),
@@ -115,6 +120,7 @@ impl PaymentOutcome {
             Self::BookOnAccount(_) => BookingOnAccount,
             Self::MoveDisputed(_) => Moving,
             Self::OfferDebit(_) => Settling,
+            Self::AskReturn(_) => Returning,
             Self::FindPayouts(_) => FindingPayout,
             Self::TellPayout(_) | Self::ConfirmPayout(_) => TellingPayout,
         }
@@ -223,7 +229,7 @@ impl Payment {
     pub(super) fn build_release(&self) -> RuleResult<PaymentCall> {
         let invoice = require(self.releasing.first(), "releasing")?;
         let amount = require(self.applied.get(invoice), "applied")?.clone();
-        Ok(PaymentCall::Release(invoice.clone(), ReleaseRequest { amount }))
+        Ok(PaymentCall::Release(invoice.clone(), ReleaseRequest { amount, returned: self.returned.clone() }))
     }
 
     pub(super) fn build_meeting(&self) -> RuleResult<PaymentCall> {
@@ -234,7 +240,11 @@ impl Payment {
     pub(super) fn build_payout_letter(&self) -> RuleResult<PaymentCall> {
         let Some(payout) = self.find_next_payout() else {
             let payout = require(self.shop_payouts.first(), "shop_payouts")?.clone();
-            return Ok(PaymentCall::ConfirmPayout { payout, date: self.date });
+            return Ok(PaymentCall::ConfirmPayout {
+                payout,
+                date: self.date,
+                is_booked: self.is_declared_payout(),
+            });
         };
         let stated = StatedPayout {
             amount: self.amount.clone(),

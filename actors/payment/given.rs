@@ -33,6 +33,8 @@ pub(super) enum PaymentTrouble {
     BookedBeforeRestore,
     Unapplied,
     Reopened,
+    /// The payment that this debit resembles was not taken back.
+    NotReturned,
 }
 
 given! {

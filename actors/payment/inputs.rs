@@ -48,6 +48,9 @@ pub(crate) enum PaymentMessage {
     Disputed(Chargeback),
     #[data(name = "bank.debited")]
     Debited(BankDebit),
+    /// A person says that this debit takes the payment back.
+    #[data(name = "bank.returned")]
+    Returned(BankDebit),
     #[data(name = "bank.debit_taken")]
     DebitTaken(TakenDebit),
 }
@@ -102,5 +105,6 @@ pub(crate) enum PaymentAnswer {
     MoveAgain,
     LeaveOnAccount,
     WriteCreditNote,
+    Returned,
     BookedByHand,
 }

@@ -141,7 +141,9 @@ impl Payment {
     /// Takes the money that an invoice gives back.
     pub(super) fn take_release(&mut self, released: ReleasedPayment, turn: &mut Turn<'_>) -> Ruled<Self> {
         self.add_applied(&require(turn.sender(), "sender")?, &-&released.amount)?;
-        self.rest = self.rest.plus(&released.amount)?;
+        if self.returned.is_none() {
+            self.rest = self.rest.plus(&released.amount)?;
+        }
         if released.why.is_empty() {
             return self.end_release(turn);
         }
@@ -152,6 +154,9 @@ impl Payment {
     /// Is done with the invoice that was asked to give money back. All that led to it was wrong, so a person says where the money goes.
     pub(super) fn end_release(&mut self, turn: &mut Turn<'_>) -> Ruled<Self> {
         drop_first(&mut self.releasing);
+        if self.returned.is_some() {
+            return self.end_return(turn);
+        }
         for clues in [&mut self.invoices, &mut self.orders, &mut self.passed] {
             clues.clear();
         }

@@ -39,11 +39,13 @@ impl Payment {
         if status == Meeting && payouts.is_empty() {
             return self.begin_search(turn);
         }
-        if status == Meeting || (status == Unapplied && self.loose == self.amount && !payouts.is_empty()) {
+        let is_free = (status == Unapplied && self.loose == self.amount)
+            || (status == PaidOut && self.is_declared_payout() && self.settled_by.is_some());
+        if status == Meeting || (is_free && !payouts.is_empty()) {
             (self.payouts, self.shop_payouts) = (Some(Vec::new()), payouts);
             return Ok(Next::Enter(TellingPayout));
         }
-        Ok(if status.is_at_rest() || status == PaidOut { Next::Stay } else { Next::Guarded })
+        Ok(if status.is_at_rest() { Next::Stay } else { Next::Guarded })
     }
 
     /// Takes a person's word that the whole transfer is a payout that nobody has reported.
@@ -82,6 +84,8 @@ impl Payment {
     fn try_next_payout(&self, turn: &Turn<'_>) -> Ruled<Self> {
         Ok(Next::Enter(if self.find_next_payout().is_some() || !self.shop_payouts.is_empty() {
             TellingPayout
+        } else if self.is_declared_payout() {
+            PaidOut
         } else if self.invoices.is_empty() || given::can_find_payouts(turn)? {
             Unapplied
         } else {
@@ -89,8 +93,16 @@ impl Payment {
         }))
     }
 
+    /// Returns true if it is booked as a payout on a person's word. A settlement file may still bring that payout.
+    pub(super) fn is_declared_payout(&self) -> bool {
+        self.fees.is_some() && self.by_hand == self.amount
+    }
+
     /// Leaves the booking to the payout that has taken the line.
     pub(super) fn end_as_payout(&mut self) -> Next<PaymentStatus> {
+        if self.is_declared_payout() {
+            self.settled_by = None;
+        }
         self.by_hand = self.amount.clone();
         self.clear_rest();
         Next::Enter(PaidOut)

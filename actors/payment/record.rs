@@ -7,7 +7,7 @@ use jiff::civil::Date;
 use super::PaymentStatus::{self, ReportedTwice};
 use super::given::{self, PaymentTrouble};
 use super::inputs::ReturnedMoney;
-use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReceivedPayment};
+use crate::commerce::{BankDebit, InvoiceMatch, PaymentChannel, PaymentShare, ReceivedPayment};
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn};
 
 /// The id of a message has this if a person has retried it with a known id and other content.
@@ -152,6 +152,8 @@ pub(crate) struct Payment {
     /// Of a debit, the ids of the records that are still to be asked whether it is their refund.
     #[data(sparse)]
     pub(super) creditors: Vec<Text>,
+    /// The debit for which it is being taken off its invoices.
+    pub(super) returned: Option<BankDebit>,
 }
 
 /// A booking that the ERP has under a reference of this payment, and that the payment does not remember.
@@ -237,6 +239,7 @@ impl Payment {
             dispute: None,
             held: Vec::new(),
             creditors: Vec::new(),
+            returned: None,
         }
     }
 

@@ -12,6 +12,7 @@ use crate::order::Order;
 use crate::payment::Payment;
 use crate::payout::Payout;
 use crate::rules::RuleBook;
+use crate::settlement::{PayoutMeeting, ProviderFees, SettlementLine};
 
 /// The rules of this program.
 static BOOKS: &[RuleBook] = &[
@@ -19,6 +20,9 @@ static BOOKS: &[RuleBook] = &[
     RuleBook::of::<Invoice>(),
     RuleBook::of::<Payment>(),
     RuleBook::of::<Payout>(),
+    RuleBook::of::<PayoutMeeting>(),
+    RuleBook::of::<ProviderFees>(),
+    RuleBook::of::<SettlementLine>(),
 ];
 
 /// The answer of a choice with `retry: true`.

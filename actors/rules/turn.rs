@@ -112,14 +112,15 @@ pub(crate) type GivenSignature = (&'static str, &'static [&'static str]);
 /// The file's expression knows the arguments by their names, and also `entity` and `now`.
 macro_rules! given {
     ($($(#[$doc:meta])* fn $name:ident($($argument:ident: $kind:ty),*) -> $result:ty;)*) => {
-        use $crate::rules::data::Data as _;
-
         pub(super) const SIGNATURES: &[$crate::rules::GivenSignature] =
             &[$((stringify!($name), &[$(stringify!($argument)),*])),*];
         $(
             $(#[$doc])*
             pub(super) fn $name(turn: &$crate::rules::Turn<'_>, $($argument: $kind),*) -> $crate::rules::RuleResult<$result> {
-                turn.ask(stringify!($name), &[$((stringify!($argument), $argument.encode())),*])
+                turn.ask(stringify!($name), &[$((stringify!($argument), {
+                    use $crate::rules::data::Data as _;
+                    $argument.encode()
+                })),*])
             }
         )*
     };

@@ -237,6 +237,12 @@ impl Dispatcher {
         self.describe(self.journal.depths().await.ok()).await
     }
 
+    /// Like [`Self::status`], without the queues, so that it does not ask the store.
+    #[doc(hidden)]
+    pub async fn list_states(&self) -> Vec<ConnectorStatus> {
+        self.describe(None).await
+    }
+
     /// Like [`Self::status`], with the queues of all nodes.
     pub async fn read_cluster_status(&self) -> Vec<ConnectorStatus> {
         self.describe(self.journal.read_all_depths().await.ok()).await

@@ -28,6 +28,7 @@ pub mod rollbacks;
 pub mod senders;
 mod set;
 pub mod spools;
+pub mod stalls;
 pub mod sync;
 pub mod tie_out;
 pub mod upkeep;

@@ -2,6 +2,7 @@
 //! triggers it, and each scheduled time has one message id whichever node sends it, so that it counts once.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use syncline_actors::class::ServiceClass;
@@ -20,6 +21,8 @@ use syncline_ingress::source::{SourceDef, WatchRule};
 use syncline_integration::Integration;
 use syncline_journal::SharedJournal;
 use tokio::sync::watch;
+
+use crate::stalls::StalledSystems;
 
 /// The first version of the process `poll` that keeps the position of a rewind, and knows `poll.tried`.
 pub(crate) const LOG_VERSION: u32 = 4;
@@ -60,6 +63,7 @@ pub struct PollScheduler {
     journal: SharedJournal,
     clock: SharedClock,
     polled: Vec<PollSource>,
+    pub stalls: Arc<StalledSystems>,
 }
 
 impl PollScheduler {
@@ -75,7 +79,13 @@ impl PollScheduler {
     }
 
     pub fn new(host: &Host, journal: &SharedJournal, clock: &SharedClock, polled: Vec<PollSource>) -> Self {
-        Self { host: host.clone(), journal: journal.clone(), clock: clock.clone(), polled }
+        Self {
+            host: host.clone(),
+            journal: journal.clone(),
+            clock: clock.clone(),
+            polled,
+            stalls: Arc::default(),
+        }
     }
 
     /// Triggers polls until `stopping`.
@@ -94,13 +104,13 @@ impl PollScheduler {
 
     async fn send_all_due(&mut self) {
         let now = self.clock.now();
-        let Self { host, journal, polled, .. } = self;
+        let Self { host, journal, polled, stalls, .. } = self;
         for polled in polled {
             let Some(epoch) = host.epoch(polled.entity.shard()) else {
                 polled.sent = None;
                 continue;
             };
-            if let Err(error) = polled.send_due(host, journal, epoch, now).await {
+            if let Err(error) = polled.send_due(host, journal, stalls, epoch, now).await {
                 tracing::debug!(entity = %polled.entity, %error, "poll not triggered; trying again");
             }
         }
@@ -143,6 +153,7 @@ impl PollSource {
         &mut self,
         host: &Host,
         journal: &SharedJournal,
+        stalls: &StalledSystems,
         epoch: Epoch,
         now: Timestamp,
     ) -> Result<(), DeliverError> {
@@ -165,7 +176,7 @@ impl PollSource {
         }
         if now >= self.check_at {
             self.check_at = now.plus(CHECK);
-            self.report_late_call(host, journal, now).await?;
+            self.report_late_call(host, journal, stalls, now).await?;
         }
         Ok(())
     }
@@ -228,11 +239,12 @@ impl PollSource {
         self.rewind(host, &state, cursor, now).await.map(drop)
     }
 
-    /// Reports a call that takes longer than the source's class tolerates.
+    /// Reports a call that takes longer than the source's class tolerates, unless its whole system is stalled.
     async fn report_late_call(
         &self,
         host: &Host,
         journal: &SharedJournal,
+        stalls: &StalledSystems,
         now: Timestamp,
     ) -> Result<(), DeliverError> {
         let Some(state) = host.state(&self.entity).await? else { return Ok(()) };
@@ -240,6 +252,9 @@ impl PollSource {
             return Ok(());
         }
         let waiting = journal.outbox_of(&self.entity).await.unwrap_or_default();
+        if waiting.iter().any(|row| stalls.covers(&row.effect.connector)) {
+            return Ok(());
+        }
         let last = waiting.first().map_or_else(String::new, |row| row.progress.last.to_string());
         let last = if last.is_empty() { "it waits for its turn".to_owned() } else { last };
         let data = Value::map([("trouble", Value::from(last))]);

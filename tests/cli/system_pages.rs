@@ -24,7 +24,7 @@ enum Need {
     Sync(&'static str),
 }
 
-const FEATURES: [(&str, Need); 21] = [
+const FEATURES: [(&str, Need); 23] = [
     ("Book invoices, credit notes, payments and refunds", Need::Role("receivables")),
     ("Book a provider's payouts", Need::Operation("book_payout")),
     ("Show its ledger to the tie-out", Need::Operation("read_figures")),
@@ -37,6 +37,8 @@ const FEATURES: [(&str, Need); 21] = [
     ("Book a `daily_summary`, or a credit note without an invoice", Need::Operation("issue_credit_note")),
     ("Find and take over a clerk's documents", Need::Operation("find_documents")),
     ("Reverse a payment that you unapply", Need::Operation("reverse_payment")),
+    ("Book a transfer that the bank has returned", Need::Operation("book_return")),
+    ("Correct the address of an open delivery", Need::Operation("correct_address")),
     ("Show a link for paying on the invoice", Need::Operation("add_pay_link")),
     ("Take gift cards as payment", Need::Account("gift_card_account")),
     ("Book tips", Need::Account("tip_account")),

@@ -17,7 +17,7 @@ use crate::support::delegate_to_own_process;
 
 /// The machine's clock, moved ahead by this many days.
 #[derive(Debug)]
-struct FutureClock(u64);
+pub(super) struct FutureClock(pub(super) u64);
 
 impl Clock for FutureClock {
     fn now(&self) -> Timestamp {

@@ -305,7 +305,9 @@ impl BookingJudge {
             ));
         }
         if wanted.is_by_gift_card && ledger.declares(Declaration::NoGiftCards) {
-            return Err(format!("the connector of {title} cannot book a payment by gift card"));
+            return Err(format!(
+                "the connector of {title} cannot book a payment by gift card or from a customer's balance"
+            ));
         }
         Ok(())
     }

@@ -13,10 +13,11 @@ use super::chargebacks::ChargebackEntries;
 use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind, RowPost};
 use super::links::EntryLinks;
 use super::matching::StatedMoney;
-use super::money::{MoneyAccount, list_booked, list_payments};
+use super::money::{MoneyAccount, list_booked};
+use super::providers::{list_names, list_stated};
 use super::sheet::TieOutSheet;
-use crate::facts::{AccountKind, BookedEntry, ProviderLine, ProviderLineKind, Tender};
-use crate::month::{BookMonth, count_days};
+use crate::facts::{AccountKind, BookedEntry, ProviderLine, ProviderLineKind};
+use crate::month::BookMonth;
 use crate::plan::SystemPart;
 use crate::report::{FindingCause, FindingSubject, write_amount};
 
@@ -90,41 +91,8 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         }
         sheet.add(with_balance(group, has_balance));
     }
-    links
-        .list_others()
-        .filter_map(|(place, entry)| build_move(links, place, entry))
-        .for_each(|group| sheet.add(group));
     if has_balance {
         compare_openings(links.inputs, sheet);
-    }
-}
-
-/// Returns the group of an entry that only moves money between clearing accounts, which their sum does not show.
-fn build_move(links: &EntryLinks<'_>, place: usize, entry: &BookedEntry) -> Option<RecordGroup> {
-    let is_move = entry.lines.iter().all(|line| line.account == AccountKind::Clearing)
-        && entry.sum(AccountKind::Clearing).is_zero();
-    let moved =
-        entry.lines.iter().map(|line| line.amount.amount).max().filter(|most| is_move && !most.is_zero())?;
-    let mut group = RecordGroup::new(FindingSubject::Entry, RowKind::Charges);
-    group.records.push(RecordKey::Entry(place));
-    entry.lines.iter().for_each(|line| group.book_money(RowKind::Charges, entry.day, &line.amount));
-    (group.flaw, group.misapplied) = (Some(FindingCause::OtherAccount), moved);
-    group.excuse = links.find_other_business(place).map_or(GroupExcuse::None, GroupExcuse::OtherBusiness);
-    Some(group)
-}
-
-/// Returns the names under which the ERP's table may have the clearing account for a source's money; none if they are not known.
-fn list_names<'f>(links: &EntryLinks<'f>, record: RecordKey) -> Vec<&'f str> {
-    let MonthInputs { facts, plan, .. } = links.inputs;
-    match record {
-        RecordKey::Payment(sale, place) => {
-            facts.sales[sale].payments[place].known_as.iter().map(|name| &**name).collect()
-        }
-        RecordKey::Provider(place) => match &facts.provider_lines[place] {
-            line if line.filed_by.is_empty() => vec![&plan.systems[line.origin.system].kind],
-            line => vec![&line.filed_by],
-        },
-        _ => Vec::new(),
     }
 }
 
@@ -158,97 +126,6 @@ fn with_balance(mut group: RecordGroup, has_balance: bool) -> RecordGroup {
         group.posts.iter().filter(|post| has_balance && post.row.1 == group.main).map(to_balance).collect();
     group.posts.extend(posts);
     group
-}
-
-/// Returns the providers' lines, and the shops' payments that none of them stands for.
-fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
-    let MonthInputs { facts, plan, .. } = links.inputs;
-    let mut of_shops: Vec<Option<StatedMoney>> =
-        list_payments(links, Tender::Provider, &RowKind::Charges).into_iter().map(Some).collect();
-    let (mut by_id, mut by_sale) = (HashMap::new(), HashMap::<usize, Vec<usize>>::new());
-    let mut by_amount = HashMap::<Decimal, Vec<usize>>::new();
-    for (place, one) in of_shops.iter().flatten().enumerate().filter(|_| !facts.provider_lines.is_empty()) {
-        by_id.extend(one.ids.iter().map(|id| (id.clone(), (place, one.sale))));
-        by_amount.entry(one.amount.amount).or_default().push(place);
-        one.sale.into_iter().for_each(|sale| by_sale.entry(sale).or_default().push(place));
-    }
-    let get_provider = |one: &StatedMoney| match one.record {
-        RecordKey::Payment(sale, place) => &*facts.sales[sale].payments[place].provider,
-        _ => "",
-    };
-    let mut all = Vec::with_capacity(facts.provider_lines.len());
-    for (place, line) in facts
-        .provider_lines
-        .iter()
-        .enumerate()
-        .filter(|(_, line)| line.kind != ProviderLineKind::Fee && !line.amount.amount.is_zero())
-        .filter(|(_, line)| line.chargeback.is_empty())
-    {
-        let mut ids: Vec<SmolStr> =
-            [&line.origin.id].into_iter().chain(&line.labels.references).cloned().collect();
-        let known: Vec<(usize, Option<usize>)> = ids.iter().filter_map(|id| by_id.get(id).copied()).collect();
-        let sale = known.iter().find_map(|(_, sale)| *sale).or_else(|| links.find_paid_sale(line));
-        let is_same_way =
-            |one: &StatedMoney| one.amount.amount.is_sign_negative() == line.amount.amount.is_sign_negative();
-        let is_own = |one: &StatedMoney| match (&*line.filed_by, list_names(links, one.record)) {
-            ("", _) => ["", &*plan.systems[line.origin.system].kind].contains(&get_provider(one)),
-            (provider, names) => names.is_empty() || names.contains(&provider),
-        };
-        let of_sale = || sale.and_then(|sale| by_sale.get(&sale)).into_iter().flatten().copied();
-        let fits = |place: &usize, is_wanted: &dyn Fn(&StatedMoney) -> bool| {
-            of_shops[*place].as_ref().is_some_and(|one| is_same_way(one) && is_wanted(one))
-        };
-        let same = known.iter().map(|(place, _)| *place).find(|place| fits(place, &|_| true));
-        let same = same
-            .or_else(|| of_sale().find(|place| fits(place, &|one| is_own(one) && one.amount == line.amount)));
-        let same = same.or_else(|| of_sale().find(|place| fits(place, &is_own)));
-        // A file's text may name no order, as that of a refund.
-        let same = same.or_else(|| {
-            let equal =
-                by_amount.get(&line.amount.amount).filter(|_| sale.is_none() && !line.filed_by.is_empty())?;
-            let count_gap =
-                |place: &usize| of_shops[*place].as_ref().map(|one| count_days(one.time.day, line.time.day));
-            let is_near =
-                |place: &usize| count_gap(place).is_some_and(|days| days <= plan.rules.count_transit_days());
-            let is_money = |one: &StatedMoney| {
-                line.kind != ProviderLineKind::Payout && is_own(one) && one.amount == line.amount
-            };
-            equal
-                .iter()
-                .copied()
-                .filter(|place| fits(place, &is_money) && is_near(place))
-                .min_by_key(count_gap)
-        });
-        let same = same.and_then(|place| of_shops[place].take());
-        // A file has the day of the settlement, in the time zone of its download.
-        let filed = same.as_ref().filter(|_| !line.filed_by.is_empty());
-        let (time, sale) = filed.map_or((line.time, sale), |one| (one.time, one.sale));
-        let summary = same.as_ref().and_then(|one| one.summary);
-        ids.extend(same.into_iter().flat_map(|one| one.ids));
-        all.push(StatedMoney {
-            record: RecordKey::Provider(place),
-            row: if line.kind == ProviderLineKind::Payout { RowKind::Payouts } else { RowKind::Charges },
-            time,
-            amount: line.amount.clone(),
-            sale,
-            named: Vec::new(),
-            ids,
-            summary,
-            other_business: plan.rules.find_other_business(&line.origin.id, &line.labels).map(str::to_owned),
-        });
-    }
-    // A payment that its provider does not know was never made.
-    let providers =
-        || plan.systems.iter().enumerate().filter(|(_, system)| system.part == SystemPart::Provider);
-    let is_denied = |one: &StatedMoney| {
-        let mut own = providers().filter(|(_, system)| system.kind == get_provider(one)).peekable();
-        own.peek().is_some() && own.all(|(place, _)| !facts.unread.contains_key(&place))
-    };
-    let is_left = |one: &StatedMoney| !is_denied(one) && links.inputs.is_read(one.time.day);
-    // `filter_map` collects in place.
-    let mut stated: Vec<StatedMoney> = of_shops.into_iter().filter_map(|one| one.filter(is_left)).collect();
-    stated.splice(..0, all);
-    stated
 }
 
 fn find_fee(line: &ProviderLine) -> Option<MoneyAmount> {

@@ -199,6 +199,9 @@ impl<'f> SaleDocuments<'f> {
             let mut group = self.build_group(FindingSubject::Order, &[], &posted);
             group.records.insert(0, RecordKey::Sale(self.place));
             group.hint = Some(match sale.cancelled {
+                _ if sale.is_trashed => {
+                    "Restore it in the shop, or credit its invoice on the invoice's page."
+                }
                 Some(_) => "The order was cancelled.",
                 None => "The order is not due for its invoice yet; `invoiced_when` says when it is.",
             });

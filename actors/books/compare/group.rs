@@ -26,6 +26,7 @@ pub(super) type GroupFault = (FindingCause, Decimal, SmolStr);
 pub(super) enum RowKind {
     Orders,
     Revenue,
+    Deferred,
     Tax(TaxKey),
     GiftCards,
     Receivables,
@@ -57,6 +58,8 @@ pub(super) enum RecordKey {
     Entry(usize),
     OlderItem(usize),
     StockMove(usize),
+    Period(usize),
+    Deferral(usize),
 }
 
 /// The reason why a group's difference needs nobody, or cannot be judged.
@@ -102,6 +105,8 @@ pub(super) struct RecordGroup {
     /// A fault that leaves all amounts right.
     pub(super) flaw: Option<FindingCause>,
     pub(super) excuse: GroupExcuse,
+    /// Continues the name of its entry, if only its accounts are wrong.
+    pub(super) misplacement: Option<String>,
     /// Advice for whoever reads its finding.
     pub(super) hint: Option<&'static str>,
     /// The first and the last day of the summaries that it has. Its finding then lists only some of the sources' records.
@@ -127,6 +132,7 @@ impl RecordGroup {
             cause: None,
             flaw: None,
             excuse,
+            misplacement: None,
             hint: None,
             summaries: None,
         }

@@ -25,6 +25,8 @@ pub(super) enum DebtOwner {
     Older(Option<usize>),
     /// A document of a daily summary.
     Summary,
+    /// A receipt and its return, which settle each other.
+    Returned,
 }
 
 pub(super) struct StatedChargeback {
@@ -335,6 +337,11 @@ impl<'f> EntryLinks<'f> {
                     }
                     // A reconciliation adds up to zero, so the rest is of lines that were not read.
                     debts.extend((!sum.is_zero()).then_some((DebtOwner::Older(None), -sum)));
+                    if debts.is_empty()
+                        && members.iter().all(|(place, _)| facts.entries[*place].has(AccountKind::Bank))
+                    {
+                        debts.insert(DebtOwner::Returned, Decimal::ZERO);
+                    }
                     debts
                 });
                 shares[place].extend(divide(&line.amount, debts));
@@ -391,7 +398,7 @@ impl<'f> EntryLinks<'f> {
             DebtOwner::Older(Some(place)) => plan
                 .rules
                 .find_other_business(&facts.open_items[place].origin.number, &facts.open_items[place].labels),
-            DebtOwner::Sale(_) | DebtOwner::Older(None) | DebtOwner::Summary => None,
+            DebtOwner::Sale(_) | DebtOwner::Older(None) | DebtOwner::Summary | DebtOwner::Returned => None,
         };
         let of_shares = || self.shares[entry].iter().find_map(|(owner, _)| of_owner(*owner));
         of_entry(entry)

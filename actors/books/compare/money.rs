@@ -37,16 +37,16 @@ pub(super) fn list_booked(links: &EntryLinks<'_>, account: AccountKind) -> Vec<B
     all
 }
 
-/// Returns the payments of one tender as the shops state them. Those of a sale that another company has booked are left out.
+/// Returns the payments of one tender as the shops state them. Those of a sale that another company has booked, or that was trashed
+/// unbooked, are left out.
 pub(super) fn list_payments(links: &EntryLinks<'_>, via: Tender, row: &RowKind) -> Vec<StatedMoney> {
     let MonthInputs { facts, plan, .. } = links.inputs;
     // A list that grows is copied, which for a large month is the peak of memory.
     let count = facts.sales.iter().flat_map(|sale| &sale.payments).filter(|one| one.via == via).count();
     let mut all = Vec::with_capacity(count);
     for (sale, stated) in facts.sales.iter().enumerate() {
-        if plan.systems[stated.origin.system].part == SystemPart::SharedShop
-            && links.documents[sale].is_empty()
-        {
+        let is_shared = plan.systems[stated.origin.system].part == SystemPart::SharedShop;
+        if (is_shared || stated.is_trashed) && links.documents[sale].is_empty() {
             continue;
         }
         let payments = stated
@@ -127,7 +127,8 @@ pub(super) fn state_applied(
 }
 
 fn is_of_whole_sale(inputs: MonthInputs<'_>, owner: Option<DebtOwner>) -> bool {
-    owner == Some(DebtOwner::Summary) || matches!(owner, Some(DebtOwner::Sale(sale)) if inputs.is_whole(sale))
+    matches!(owner, Some(DebtOwner::Summary | DebtOwner::Returned))
+        || matches!(owner, Some(DebtOwner::Sale(sale)) if inputs.is_whole(sale))
 }
 
 /// The two sides of one account.

@@ -15,7 +15,7 @@ use crate::report::{FindingCause, FindingSubject};
 
 const HINT: &str = "If it is for an order, say in `order_numbers` where its number stands; otherwise declare it as `other_business`.";
 
-const UNLISTED: &str = "Syncline has booked it for an order that the shop does not list. If that is in the trash or was deleted, restore it, or credit the invoice on its page.";
+const UNLISTED: &str = "Syncline has booked it for an order that the shop does not list. If that was deleted, credit the invoice on its page.";
 
 pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
     let MonthInputs { facts, plan, month, period, .. } = links.inputs;

@@ -163,7 +163,8 @@ impl<'f> TieOutSheet<'f> {
             );
         }
         let is_late = cause == FindingCause::Missing
-            || (cause == FindingCause::OtherAmount && group.main == RowKind::Goods);
+            || (cause == FindingCause::OtherAmount
+                && matches!(group.main, RowKind::Goods | RowKind::Deferred));
         match &group.excuse {
             GroupExcuse::Until(at) if is_late && *at > self.inputs.period.began_at => {
                 finding.standing = FindingStanding::Timing;

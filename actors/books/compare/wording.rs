@@ -47,6 +47,7 @@ pub(super) fn name_row(kind: &RowKind) -> String {
         }
         RowKind::Orders => "Sales less credits",
         RowKind::Revenue => "Revenue",
+        RowKind::Deferred => "Deferred revenue, change",
         RowKind::GiftCards => "Gift cards",
         RowKind::Receivables => "Receivables",
         RowKind::Charges => "Charges less refunds",
@@ -142,6 +143,7 @@ fn name_provider_line(line: &ProviderLine) -> &'static str {
         ProviderLineKind::Refund => "refund",
         ProviderLineKind::Fee => "fee",
         ProviderLineKind::Payout => "payout",
+        ProviderLineKind::Disputed => "chargeback",
         ProviderLineKind::Other => "transaction",
     }
 }
@@ -248,6 +250,14 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
             let item = &facts.open_items[place];
             build(&item.origin, "open item", item.day, Some(&item.open))
         }
+        RecordKey::Period(place) => {
+            let period = &facts.periods[place];
+            build(&period.origin, "service of", period.day, Some(&period.net))
+        }
+        RecordKey::Deferral(place) => {
+            let one = &facts.deferrals.as_deref().unwrap_or_default()[place];
+            build(&one.origin, "deferral", one.day, Some(&one.amount))
+        }
         RecordKey::StockMove(place) => {
             let one = &facts.stock_moves.as_deref().unwrap_or_default()[place];
             count(build(&one.origin, &format!("item {} of shipment", one.sku), one.day, None), one.quantity)
@@ -316,7 +326,23 @@ pub(super) fn summarize(
             .map(|day| day.to_string())
     };
     let ledger = &inputs.plan.systems[0].title;
+    let is_trashed =
+        matches!(group.records.first(), Some(RecordKey::Sale(sale)) if inputs.facts.sales[*sale].is_trashed);
     let sentence = match cause {
+        FindingCause::NoSource if is_trashed => {
+            format!("{stated} is in the trash, but {ledger} has {booked}")
+        }
+        FindingCause::Missing | FindingCause::OtherAmount if group.main == RowKind::Deferred => {
+            let own = if booked.is_empty() {
+                "no deferral".to_owned()
+            } else {
+                format!("{} in {booked}", write(true))
+            };
+            format!(
+                "the {stated} changes deferred revenue by {} in this month, but {ledger} has {own}",
+                write(false)
+            )
+        }
         FindingCause::Missing => format!("{stated} is not in {ledger}"),
         FindingCause::Twice if stated.is_empty() => format!("{booked} repeats an earlier one"),
         FindingCause::Twice => format!("{stated} is booked more than once, as {booked}"),
@@ -340,9 +366,7 @@ pub(super) fn summarize(
             list_taxes(group, false),
             list_taxes(group, true)
         ),
-        FindingCause::OtherAccount if stated.is_empty() && group.main == RowKind::Charges => {
-            format!("{booked} moves money between clearing accounts")
-        }
+        FindingCause::OtherAccount if let Some(words) = &group.misplacement => format!("{booked} {words}"),
         FindingCause::OtherAccount if group.main != RowKind::Orders => {
             format!("{booked} has {stated} on the clearing account of another provider")
         }

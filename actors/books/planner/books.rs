@@ -140,6 +140,12 @@ impl SaleBooks {
         self.list(PostingKind::SalesOrder).filter(|order| !self.has_for(PostingKind::Closing, order))
     }
 
+    /// Returns those of them that have goods left to deliver.
+    #[doc(hidden)]
+    pub fn list_undelivered(&self) -> impl Iterator<Item = &SalePosting> {
+        self.list_sales_orders().filter(|order| !self.count_undelivered(order).is_empty())
+    }
+
     pub(super) fn is_billed(&self, order: &SalePosting) -> bool {
         self.list(PostingKind::Invoice).any(|invoice| invoice.reference == order.reference)
     }

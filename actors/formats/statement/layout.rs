@@ -161,15 +161,17 @@ pub(super) fn fold_word(text: &str) -> String {
 }
 
 pub(super) fn list_shipped() -> &'static [BankLayout] {
-    static ALL: LazyLock<Vec<BankLayout>> = LazyLock::new(|| {
-        let read = |text: &&str| {
-            let reader = Reader::default();
-            let layout = BankLayout::read(&Item::root(&reader.read("layout", text)?, &reader));
-            layout.filter(|_| reader.problems().is_empty())
-        };
-        SHIPPED.iter().map(|text| read(text).expect("a shipped layout has no mistakes")).collect()
-    });
+    static ALL: LazyLock<Vec<BankLayout>> = LazyLock::new(|| read_shipped(&SHIPPED, BankLayout::read));
     &ALL
+}
+
+pub(super) fn read_shipped<T>(texts: &[&str], read: fn(&Item<'_>) -> Option<T>) -> Vec<T> {
+    let read = |text: &str| {
+        let reader = Reader::default();
+        let layout = read(&Item::root(&reader.read("layout", text)?, &reader));
+        layout.filter(|_| reader.problems().is_empty())
+    };
+    texts.iter().map(|text| read(text).expect("a shipped layout has no mistakes")).collect()
 }
 
 /// Returns the layout that `like` names, or reports that there is none.

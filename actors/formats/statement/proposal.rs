@@ -23,7 +23,7 @@ use super::layout::{
 };
 use super::table::beginning::{TableBeginning, find_title_account};
 use super::table::cells::{DayReader, is_day};
-use super::table::row::get_cell;
+use super::table::grid::get_cell;
 use crate::shorten;
 
 /// The key of `words` under which a proposal has the reasons for its questions.

@@ -18,7 +18,8 @@ use self::layout::{SettledKind, SettlementColumn, SettlementLayout};
 use self::row::{SettlementBatch, SettlementRows};
 use super::layout::fold_word;
 use super::table::beginning::TableBeginning;
-use super::table::row::{name_columns, split_rows, to_key};
+use super::table::grid::{list_data_rows, name_columns};
+use super::table::row::to_key;
 use super::{LINES_MAX, StatementError, StatementFile};
 use crate::{FormatError, shorten};
 
@@ -77,33 +78,56 @@ impl SettledLine {
         if self.kind == SettledKind::Fee { -self.net } else { self.fee }
     }
 
-    /// Returns it as the body of a message.
+    /// Returns it as the body of a message: the members that people see of every line, and its `record`.
     pub fn to_value(&self) -> Value {
-        let write = |mut amount: Decimal, currency: &str| {
-            amount.rescale(find_decimals(currency).unwrap_or(2));
-            Value::Decimal(if amount.is_zero() { amount.abs() } else { amount })
-        };
-        let (totals, to_net) = (self.totals.as_ref(), |amount| write(amount, &self.net_currency));
         let kind = format!("{:?}", self.kind).to_lowercase();
         Value::map([
             ("id", Value::from(&*self.id)),
-            ("number", Value::from(&*self.number)),
             ("name", Value::from(&*self.provider)),
             ("information", Value::from(format!("{kind} {}", self.number).trim())),
-            ("kind", Value::from(kind)),
-            ("code", Value::from(&*self.word)),
             ("date", Value::from(self.date.to_string())),
-            ("amount", write(self.amount, &self.currency)),
+            ("amount", Value::Decimal(write_amount(self.amount, &self.currency))),
             ("currency", Value::from(&*self.currency)),
-            ("fee", to_net(totals.map_or(self.fee, |totals| totals.fees))),
-            ("net_currency", Value::from(&*self.net_currency)),
-            ("references", Value::list(self.references.iter().map(|text| Value::from(&**text)))),
-            ("payout", self.payout.as_deref().map(Value::from).unwrap_or_default()),
-            ("converted", totals.and_then(|totals| totals.converted).map(to_net).unwrap_or_default()),
-            ("lines", totals.map(|totals| Value::Decimal(totals.lines.into())).unwrap_or_default()),
-            ("until", totals.map(|totals| Value::from(totals.until.to_string())).unwrap_or_default()),
+            ("record", self.to_record(&kind)),
+            ("kind", Value::from(kind)),
         ])
     }
+
+    /// Returns the data of `payout.paid` or `settlement.listed`, which are also the fields that the tie-out reads.
+    fn to_record(&self, kind: &str) -> Value {
+        let write =
+            |amount, currency: &str| Value::from(format!("{} {currency}", write_amount(amount, currency)));
+        let to_net = |amount| write(amount, &self.net_currency);
+        let mut members =
+            vec![("provider", Value::from(&*self.provider)), ("date", Value::from(self.date.to_string()))];
+        let number = ("number", Value::from(&*self.number));
+        if let Some(totals) = &self.totals {
+            let lines = ("lines", Value::Decimal(totals.lines.into()));
+            let settled = [number, lines, ("until", Value::from(totals.until.to_string()))];
+            let converted = totals.converted.map(|amount| ("converted", to_net(amount)));
+            members.extend([
+                ("amount", write(-self.amount, &self.currency)),
+                ("fees", to_net(totals.fees)),
+                ("settled", Value::map(settled.into_iter().chain(converted))),
+            ]);
+        } else {
+            members.extend([
+                number,
+                ("kind", Value::from(kind)),
+                ("code", Value::from(&*self.word)),
+                ("amount", write(self.amount, &self.currency)),
+                ("fee", to_net(self.fee)),
+                ("references", Value::list(self.references.iter().map(|text| Value::from(&**text)))),
+            ]);
+            members.extend(self.payout.as_deref().map(|payout| ("payout", Value::from(payout))));
+        }
+        Value::map(members)
+    }
+}
+
+fn write_amount(mut amount: Decimal, currency: &str) -> Decimal {
+    amount.rescale(find_decimals(currency).unwrap_or(2));
+    if amount.is_zero() { amount.abs() } else { amount }
 }
 
 /// Reads a table if one of `layouts` fits it.
@@ -131,22 +155,14 @@ fn read_rows(
     (delimiter, header): (u8, &Row),
     layout: &SettlementLayout,
 ) -> Result<StatementFile, StatementError> {
-    // Files that were joined repeat the column names.
-    let is_data = |row: &Row| row.line > header.line && row.cells != header.cells;
-    let list = || split_rows(text.as_bytes(), delimiter).filter(|row| row.as_ref().map_or(true, is_data));
     let mut reader = SettlementRows::new(layout, header);
-    for (count, row) in list().enumerate() {
-        if count == LINES_MAX {
-            let why = format!("it has more than {LINES_MAX} rows: export shorter periods");
-            return Err(FormatError::Unreadable(why).into());
-        }
-        reader.learn(&row.map_err(FormatError::Unreadable)?);
-    }
+    let rows = list_data_rows(text, (delimiter, header), LINES_MAX, |row| reader.learn(row))
+        .map_err(FormatError::Unreadable)?;
     let read_as = format!("the settlement layout `{}`", layout.name);
     let mut file = StatementFile { read_as, ..StatementFile::default() };
     let (mut batches, mut broken) =
         (BTreeMap::<SettlementBatch, (u64, Vec<SettledLine>)>::new(), HashSet::new());
-    for row in list().flatten() {
+    for row in rows {
         if row.fault.is_none() && reader.is_footer(&row) {
             file.notes.push(format!("line {} is no transaction, and was left out", row.line));
             continue;

@@ -3,6 +3,7 @@
 mod balances;
 pub(super) mod beginning;
 pub(super) mod cells;
+pub(super) mod grid;
 pub(super) mod row;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -12,7 +13,8 @@ use syncline_model::document::rows::Row;
 use self::balances::{BalancedRun, put_oldest_first, split_runs};
 use self::beginning::{TableBeginning, find_title_account};
 use self::cells::is_day;
-use self::row::{EntryReader, TableEntry, get_cell, is_summary, name_columns, split_rows};
+use self::grid::{get_cell, list_data_rows, name_columns, split_rows};
+use self::row::{EntryReader, TableEntry, is_summary};
 use super::layout::{BankLayout, BookingStatus, fold_word, list_shipped};
 use super::proposal::{LayoutDoubt, LayoutProposal, SampledTable, find_doubt, find_unknown_header};
 use super::settlement::layout::{SettlementLayout, list_unmistakable};
@@ -206,20 +208,14 @@ fn read_rows(
     (delimiter, header): (u8, &Row),
     layout: &BankLayout,
 ) -> Result<(Vec<TableEntry>, StatementFile), StatementError> {
-    // Files that were joined repeat the column names.
-    let is_data = |row: &Row| row.line > header.line && row.cells != header.cells;
-    let list = || split_rows(text.as_bytes(), delimiter).filter(|row| row.as_ref().map_or(true, is_data));
     let (mut reader, mut last_dated) = (EntryReader::new(layout, header), 0);
-    for (count, row) in list().enumerate() {
-        let row = row.map_err(refuse)?;
-        if count == LINES_MAX {
-            return Err(refuse(format!("it has more than {LINES_MAX} rows: export shorter periods")));
-        }
-        reader.learn(&row);
-        last_dated = if reader.is_undated(&row) { last_dated } else { row.line };
-    }
+    let learn = |row: &Row| {
+        reader.learn(row);
+        last_dated = if reader.is_undated(row) { last_dated } else { row.line };
+    };
+    let rows = list_data_rows(text, (delimiter, header), LINES_MAX, learn).map_err(refuse)?;
     let (mut entries, mut file) = (Vec::new(), StatementFile::default());
-    for row in list().flatten() {
+    for row in rows {
         let status = reader.read_status(&row);
         file.has_unread_balances |=
             status != Some(BookingStatus::Booked) && status.is_some() && reader.has_balance(&row);

@@ -47,8 +47,11 @@ pub(super) async fn read_files(
         statements.extend(files.into_iter().flat_map(|file| file.statements));
     }
     // Of a payout that several files have, the last counts, which must be the most complete.
-    settled.sort_by_key(|line| line.get("lines").and_then(Value::as_decimal));
-    settled.iter().try_for_each(|line| add_settled(plan, line, facts)).map_err(CliError::input)?;
+    settled.sort_by_key(|line| line.path("record.settled.lines").and_then(Value::as_decimal));
+    for line in &settled {
+        let [id, record] = ["id", "record"].map(|name| line.get(name).cloned().unwrap_or_default());
+        facts.add_settled_line(plan, &id.to_plain_text(), &record).map_err(CliError::input)?;
+    }
     add_statements(plan, &statement::to_value(&statements), facts).map_err(CliError::input)?;
     let Some(first) = tables.first() else { return Ok(()) };
     let source = integration
@@ -88,25 +91,6 @@ pub(super) async fn read_files(
 
 fn refuse(path: &Path, why: &str) -> CliError {
     CliError::input(format!("cannot read {}: {why}", path.display()))
-}
-
-/// Adds a line of a provider's settlement file, in the form of the record that a node would make of it.
-fn add_settled(plan: &TieOutPlan, line: &Value, facts: &mut TieOutFacts) -> Result<(), String> {
-    let get = |name| line.get(name).cloned().unwrap_or_default();
-    let read_money = |amount, currency| {
-        MoneyAmount::new(get(amount).as_decimal().unwrap_or_default(), &get(currency).to_plain_text())
-            .map_err(|error| error.to_string())
-    };
-    let mut amount = read_money("amount", "currency")?;
-    let mut fields = vec![("provider", get("name")), ("date", get("date"))];
-    if get("kind") == "payout".into() {
-        amount.amount = -amount.amount;
-    } else {
-        fields.extend(["kind", "number", "references", "payout"].map(|name| (name, get(name))));
-        fields.push(("fee", read_money("fee", "net_currency")?.into()));
-    }
-    fields.push(("amount", amount.into()));
-    facts.add_settled_line(plan, &get("id").to_plain_text(), &Value::map(fields))
 }
 
 fn add_statements(plan: &TieOutPlan, read: &Value, facts: &mut TieOutFacts) -> Result<(), String> {

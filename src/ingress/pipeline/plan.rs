@@ -42,19 +42,27 @@ impl VerifiedRequest<'_> {
         self.format.has_statements() || self.format.has_blobs() || body.len() > self.ingress.limits.body_max
     }
 
-    /// Splits a body into messages and returns the steps for each, with its type.
-    pub(crate) fn plan(&self, body: &Bytes) -> Vec<(Arc<str>, IngressStep)> {
+    /// Lends `plan` the facts that all messages of the request share.
+    pub(super) fn with_context<T>(&self, plan: impl FnOnce(&WebhookContext<'_>) -> T) -> T {
         let headers = (self.receiver, self.headers);
-        let context = WebhookContext {
+        plan(&WebhookContext {
             headers: LazyVariable::new(&headers, |(receiver, headers)| receiver.headers(headers)),
             traceparent: traceparent(self.headers),
             content_type: self.content_type(),
-        };
+        })
+    }
+
+    /// Splits a body into messages and returns the steps for each, with its type.
+    pub(crate) fn plan(&self, body: &Bytes) -> Vec<(Arc<str>, IngressStep)> {
+        self.with_context(|context| self.plan_body(body, context))
+    }
+
+    fn plan_body(&self, body: &Bytes, context: &WebhookContext<'_>) -> Vec<(Arc<str>, IngressStep)> {
         if let Some(identity) = self.receiver.source.identify_tombstone(self.headers) {
-            return self.plan_message(&RawMessage::whole(&[], Ok(identity)), Some(&Value::Null), &context);
+            return self.plan_message(&RawMessage::whole(&[], Ok(identity)), Some(&Value::Null), context);
         }
         if self.format.has_documents() {
-            return self.plan_documents(body, &context);
+            return self.plan_documents(body, context);
         }
         // Fast path: most requests hold one message, and the data parsed for the mapping are enough to identify it.
         let read = self.parse(body);
@@ -62,9 +70,9 @@ impl VerifiedRequest<'_> {
             && oddities.is_empty()
             && let Some(identity) = self.receiver.identifier.identify_parsed(self.headers, body, value)
         {
-            return self.plan_message(&RawMessage::whole(body, Ok(identity)), Some(value), &context);
+            return self.plan_message(&RawMessage::whole(body, Ok(identity)), Some(value), context);
         }
-        self.plan_each(body, &read, &context)
+        self.plan_each(body, &read, context)
     }
 
     /// Plans the steps for a request with several messages, or with one that needs the raw text to be identified.

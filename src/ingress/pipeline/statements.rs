@@ -19,7 +19,6 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use syncline_base::deliver::{DeliverError, Priority, Reply};
-use syncline_expr::LazyVariable;
 use syncline_formats::statement::{BankStatement, SettledLine, StatementFile};
 use syncline_formats::{BodyFormat, CONVERTED, FormatError, shorten};
 use syncline_model::builtin::STATEMENT_CHAIN;
@@ -31,7 +30,7 @@ use self::days::FileDays;
 use self::upload::UploadedLines;
 use super::receiver::SourceReceiver;
 use super::replay::{ReplayError, ReplayInput};
-use super::{IngressStep, IntakeStage, VerifiedRequest, WebhookContext};
+use super::{IngressStep, IntakeStage, VerifiedRequest};
 use crate::Ingress;
 use crate::identify::{IdentifyError, MessageIdentity, RawMessage};
 use crate::source::SETTLED;
@@ -106,13 +105,7 @@ impl VerifiedRequest<'_> {
     }
 
     fn plan_whole(&self, message: &RawMessage<'_>) -> TypedSteps {
-        let headers = (self.receiver, self.headers);
-        let context = WebhookContext {
-            headers: LazyVariable::new(&headers, |(receiver, headers)| receiver.headers(headers)),
-            traceparent: crate::traceparent(self.headers),
-            content_type: self.content_type(),
-        };
-        self.plan_message(message, None, &context)
+        self.with_context(|context| self.plan_message(message, None, context))
     }
 
     async fn plan_file(&self, file: &StatementFile) -> Result<TypedSteps, DeliverError> {

@@ -123,7 +123,9 @@ impl Loader<'_> {
             let about = |what: &str| format!("effects.send.{what}");
             let SendTarget::Key { process: target, .. } = &send.to else {
                 let known = |process: &&Arc<Process>| process.messages.contains_key(name);
-                if !catalog.iter().any(|process| known(&process)) && self.unread.is_empty() {
+                // Rules also write to listeners, whose packages may not be in use.
+                let is_checked = process.rules.is_none() && self.unread.is_empty();
+                if is_checked && !catalog.iter().any(|process| known(&process)) {
                     let names = catalog.iter().flat_map(|p| p.messages.keys()).map(|name| &**name);
                     let names: BTreeSet<&str> = names.collect();
                     let names: Vec<&str> = names.into_iter().collect();

@@ -29,7 +29,7 @@ pub(crate) struct BackgroundTasks {
     pub(crate) syncer: Arc<Syncer>,
     pub(crate) tie_outs: Arc<TieOutRunner>,
     pub(crate) balance: Arc<BalanceChecker>,
-    polls: PollScheduler,
+    pub(crate) polls: PollScheduler,
 }
 
 /// The schedules and owners of an integration, copied before its parts are moved to their components.

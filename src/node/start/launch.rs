@@ -17,6 +17,7 @@ use syncline_tasks::notices::{NoticePlan, Notifier};
 use syncline_tasks::queues::QueueConsumers;
 use syncline_tasks::rollbacks;
 use syncline_tasks::spools::SpoolWatch;
+use syncline_tasks::stalls::{StallAwareTimers, StallWatch};
 use syncline_tasks::witness::Witness;
 use tokio::sync::{Notify, watch};
 
@@ -174,9 +175,17 @@ impl Startup<'_> {
     ) {
         let (host, waker) = (&entities.host, entities.hints.timers.clone());
         let journal = Arc::new(PatientTimers::new(self.journal.clone(), operator.ingress.clone()));
-        let clock = self.clock.clone();
-        let timers =
-            TimerDriver::new(timer::TimerConfig::default(), journal, Arc::new(host.clone()), clock, waker);
+        let (clock, stalls) = (self.clock.clone(), background.polls.stalls.clone());
+        let watch = StallWatch {
+            dispatcher: operator.dispatcher.clone(),
+            router: operator.router.clone(),
+            journal: self.journal.clone(),
+            clock: clock.clone(),
+            stalls: stalls.clone(),
+        };
+        self.tasks.spawn_cancellable("stalled systems", watch.run());
+        let entities = Arc::new(StallAwareTimers { host: host.clone(), stalls, started_at: clock.now() });
+        let timers = TimerDriver::new(timer::TimerConfig::default(), journal, entities, clock, waker);
         self.tasks.spawn("timers", |_| timers.run(self.tasks.wait_for_stop()));
         let queues = QueueConsumers {
             host: host.clone(),

@@ -20,8 +20,9 @@ impl SaleDocuments<'_> {
 
     /// Returns the time from which all of the sale must be invoiced. The ledger may have the invoice on the day of an earlier transfer.
     pub(super) fn find_billing(&self, documents: &[usize]) -> Option<FactTime> {
-        let invoices =
-            documents.iter().filter(|place| !self.transfers.is_empty() && self.is_invoice(**place));
+        let invoices = documents
+            .iter()
+            .filter(|place| !self.transfers.is_empty() && !self.sale.is_trashed && self.is_invoice(**place));
         let is_prepaid = |day: &Date| {
             let so_far: Vec<usize> =
                 invoices.clone().copied().filter(|place| self.get_entry(*place).day <= *day).collect();

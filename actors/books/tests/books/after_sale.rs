@@ -154,3 +154,37 @@ fn refunded_goods_that_a_person_has_left_with_the_customer_are_not_missing_from_
     assert_eq!(build(2).list_findings(), NONE);
     assert_eq!(build(1).list_findings().len(), 1);
 }
+
+#[test]
+fn a_returned_transfer_and_its_receipt_settle_each_other() {
+    let build = |day: &str, is_booked: bool| {
+        let transfer = |number: &str, day: &str, cents: i64| {
+            let debt = with(line("receivable", -cents), &json!({"group": "1"}));
+            refer(entry(number, day, &[line("bank", cents), debt]), &format!("{number}-1"))
+        };
+        let mut entries = vec![invoice("INV-0007", "shop-7", DAY, 10_000)];
+        if is_booked {
+            entries.extend([transfer("L1", "2026-11-12", 11_900), transfer("L2", day, -11_900)]);
+        } else {
+            entries.push(payment("P-7", "INV-0007", "2026-11-12", "bank", 11_900));
+        }
+        let company = Company::new(&[order("7", DAY, 10_000)], &entries);
+        company.receive("L1", "2026-11-12", 11_900, "INV-0007").receive("L2", day, -11_900, "Return INV-0007")
+    };
+    assert_eq!(list_both_months(&build("2026-11-20", true)), NONE);
+    assert_eq!(list_both_months(&build("2026-12-02", true)), NONE);
+    assert_eq!(build("2026-11-20", false).list_findings(), ["open missing 119.00: L2"]);
+}
+
+#[test]
+fn an_order_in_the_trash_is_named_until_its_invoice_is_credited() {
+    let build =
+        |entries: &[Json]| Company::new(&[with(order("7", DAY, 10_000), &json!({"trashed": true}))], entries);
+    let (sold, credited) =
+        (invoice("INV-7", "shop-7", DAY, 10_000), invoice("CN-1", "INV-7-C1a", DAY, -10_000));
+    let report = build(std::slice::from_ref(&sold)).tie_out("2026-11");
+    assert_eq!(report.findings[0].summary, "Order 7 is in the trash, but Erp has invoice INV-7.");
+    assert_eq!(build(&[sold, credited]).list_findings(), NONE);
+    let paid = with(paid_order("7", DAY, 10_000), &json!({"trashed": true}));
+    assert_eq!(Company::new(&[paid], &[]).list_findings(), NONE);
+}

@@ -96,6 +96,7 @@ pub(crate) struct Company {
     pub(crate) entries: Vec<Json>,
     /// Further members of the ERP's page.
     pub(crate) ledger: Json,
+    pub(crate) service_periods: Vec<Json>,
     /// The provider's page, if there is one.
     pub(crate) provider: Option<Json>,
     /// Id, day, cents and text of each line.
@@ -118,6 +119,7 @@ impl Company {
             sales: sales.to_vec(),
             entries: entries.to_vec(),
             ledger: json!({}),
+            service_periods: Vec::new(),
             provider: None,
             statement: Vec::new(),
             statements_until: "2026-12-19",
@@ -174,7 +176,10 @@ impl Company {
         let is_read =
             |entry: &&Json| entry["day"].as_str().is_some_and(|day| (&*from..=&*until).contains(&day));
         let entries: Vec<&Json> = self.entries.iter().filter(is_read).collect();
-        let pages = [with(self.ledger.clone(), &json!({"entries": entries})), json!({"sales": self.sales})];
+        let pages = [
+            with(self.ledger.clone(), &json!({"entries": entries})),
+            json!({"sales": self.sales, "service_periods": self.service_periods}),
+        ];
         let mut facts = TieOutFacts::new(&plan);
         for (system, page) in pages.iter().chain(&self.provider).enumerate() {
             facts.add_page(&plan, system, &conceal_customers(&to_value(page))).expect("the page is read");

@@ -13,7 +13,7 @@ use super::is_party_or_text;
 use crate::shorten;
 use crate::statement::layout::{fold_cell, fold_word};
 use crate::statement::table::cells::{DayReader, is_day, names_direction, read_amount};
-use crate::statement::table::row::{get_cell, name_columns};
+use crate::statement::table::grid::{get_cell, name_columns};
 
 /// Maximum number of different values in a column of directions.
 const DIRECTIONS_MAX: usize = 5;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use syncline_model::document::{Item, Reader};
+use syncline_model::document::Item;
 
 use crate::statement::layout::{
     BookingStatus, DATE_ORDERS, DECIMAL_MARKS, DateOrder, STATUSES, add_words, find_shipped, fold_word,
-    read_texts,
+    read_shipped, read_texts,
 };
 
 /// The first two count without being declared.
@@ -108,14 +108,8 @@ pub struct SettlementLayout {
 }
 
 fn list_all() -> &'static [SettlementLayout] {
-    static ALL: LazyLock<Vec<SettlementLayout>> = LazyLock::new(|| {
-        let read = |text: &&str| {
-            let reader = Reader::default();
-            let layout = SettlementLayout::read(&Item::root(&reader.read("layout", text)?, &reader));
-            layout.filter(|_| reader.problems().is_empty())
-        };
-        SHIPPED.iter().map(|text| read(text).expect("a shipped layout has no mistakes")).collect()
-    });
+    static ALL: LazyLock<Vec<SettlementLayout>> =
+        LazyLock::new(|| read_shipped(&SHIPPED, SettlementLayout::read));
     &ALL
 }
 

@@ -1,18 +1,18 @@
 //! Turns one row of a settlement file into a line.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 use rust_decimal::Decimal;
-use syncline_model::document::rows::{Row, describe_spoiled};
+use syncline_model::document::rows::Row;
 use syncline_model::hash::Hash;
 use syncline_model::money::find_decimals;
 
 use super::SettledLine;
 use super::layout::{SettledKind, SettlementColumn as Column, SettlementLayout};
 use crate::shorten;
-use crate::statement::layout::{BookingStatus, fold_cell, fold_word};
+use crate::statement::layout::{BookingStatus, fold_cell};
 use crate::statement::table::cells::{DayReader, read_amount};
-use crate::statement::table::row::{get_cell, name_columns};
+use crate::statement::table::grid::RoleColumns;
 
 /// Maximum number of a text's words that are kept as references.
 const REFERENCES_MAX: usize = 4;
@@ -23,8 +23,7 @@ pub(super) type SettlementBatch = (String, String, String);
 /// Reads the rows below one row of column names.
 pub(super) struct SettlementRows<'r> {
     layout: &'r SettlementLayout,
-    header: &'r Row,
-    places: BTreeMap<Column, Vec<usize>>,
+    columns: RoleColumns<'r, Column>,
     days: DayReader,
     /// The number of rows so far that had the same marks.
     repeats: HashMap<String, u32>,
@@ -38,70 +37,43 @@ fn cut_number(id: &str) -> &str {
 
 impl<'r> SettlementRows<'r> {
     pub(super) fn new(layout: &'r SettlementLayout, header: &'r Row) -> Self {
-        let names: Vec<String> = name_columns(header).iter().map(|name| fold_word(name)).collect();
-        let locate = |own: &Vec<String>| {
-            own.iter().filter_map(|name| names.iter().position(|other| other == name)).collect()
-        };
-        let places = layout.columns.iter().map(|(role, own)| (*role, locate(own))).collect();
-        Self { layout, header, places, days: DayReader::new(layout.dates), repeats: HashMap::new() }
+        let columns = RoleColumns::new(header, &layout.columns);
+        Self { layout, columns, days: DayReader::new(layout.dates), repeats: HashMap::new() }
     }
 
     pub(super) fn learn(&mut self, row: &Row) {
-        self.days.learn(self.get(row, Column::Date));
-    }
-
-    /// Returns the name and the content of the role's cells that are not empty.
-    fn list<'c>(&self, row: &'c Row, role: Column) -> impl Iterator<Item = (&str, &'c str)> {
-        let places = self.places.get(&role).into_iter().flatten();
-        places
-            .map(|place| (get_cell(self.header, *place), get_cell(row, *place)))
-            .filter(|(_, cell)| !cell.is_empty())
-    }
-
-    fn get<'c>(&self, row: &'c Row, role: Column) -> &'c str {
-        self.list(row, role).next().map_or("", |(_, cell)| cell)
-    }
-
-    fn refuse(&self, row: &Row, role: Column, why: &str) -> String {
-        let first = self.places.get(&role).and_then(|places| places.first());
-        match self.list(row, role).next() {
-            Some((name, cell)) => format!("`{}` in the column `{}` {why}", shorten(cell), shorten(name)),
-            None => format!(
-                "the column `{}` is empty",
-                shorten(first.map_or("", |place| get_cell(self.header, *place)))
-            ),
-        }
+        self.days.learn(self.columns.get(row, Column::Date));
     }
 
     pub(super) fn find_batch(&self, row: &Row) -> SettlementBatch {
         let [account, name, currency] =
-            [Column::Account, Column::Payout, Column::NetCurrency].map(|role| self.get(row, role));
+            [Column::Account, Column::Payout, Column::NetCurrency].map(|role| self.columns.get(row, role));
         (account.to_owned(), cut_number(name).to_owned(), currency.to_uppercase())
     }
 
     /// Returns true for a row of sums or remarks, which has no day and none of the layout's types.
     pub(super) fn is_footer(&self, row: &Row) -> bool {
-        !self.get(row, Column::Date).contains(|letter: char| letter.is_ascii_digit() || letter == '#')
-            && self.get(row, Column::Payout).is_empty()
+        !self.columns.get(row, Column::Date).contains(|letter: char| letter.is_ascii_digit() || letter == '#')
+            && self.columns.get(row, Column::Payout).is_empty()
             && self.find_kind(row) == Some(SettledKind::Unknown)
     }
 
     fn find_kind(&self, row: &Row) -> Option<SettledKind> {
-        self.layout.find_kind(self.list(row, Column::Type).map(|(_, cell)| cell))
+        self.layout.find_kind(self.columns.list(row, Column::Type).map(|(_, cell)| cell))
     }
 
     fn read_currency(&self, row: &Row, role: Column) -> Result<String, String> {
-        let code = self.get(row, role).to_uppercase();
+        let code = self.columns.get(row, role).to_uppercase();
         find_decimals(&code)
             .map(|_| code)
-            .ok_or_else(|| self.refuse(row, role, "is no currency, such as EUR"))
+            .ok_or_else(|| self.columns.refuse(row, role, "is no currency, such as EUR"))
     }
 
     /// Returns the sum of the roles' cells, of which the last are debits; `None` if all are empty.
     fn sum(&self, row: &Row, roles: &[Column], currency: &str) -> Result<Option<Decimal>, String> {
         let mut sum = None;
         for role in roles {
-            for (name, cell) in self.list(row, *role) {
+            for (name, cell) in self.columns.list(row, *role) {
                 let amount = read_amount(cell, currency, self.layout.decimal_mark)
                     .map_err(|why| format!("`{}` in the column `{}` {why}", shorten(cell), shorten(name)))?;
                 let is_debit = matches!(role, Column::Debit | Column::NetDebit);
@@ -111,32 +83,16 @@ impl<'r> SettlementRows<'r> {
         Ok(sum)
     }
 
-    fn check_cells(&self, row: &Row) -> Result<(), String> {
-        if let Some(fault) = &row.fault {
-            return Err(fault.clone());
-        }
-        let width = self.header.cells.len();
-        let is_short = self.places.values().flatten().any(|place| *place >= row.cells.len());
-        if is_short || (width..row.cells.len()).any(|place| !get_cell(row, place).is_empty()) {
-            return Err(format!(
-                "it has {} cells, but there are {width} columns: is a quote missing?",
-                row.cells.len()
-            ));
-        }
-        let mut cells = self.places.keys().flat_map(|role| self.list(row, *role));
-        cells.find_map(|(name, cell)| describe_spoiled(name, cell)).map_or(Ok(()), Err)
-    }
-
     /// Returns `None` for a row that has moved no money, or that is in no payout yet.
     pub(super) fn read(&mut self, row: &Row) -> Result<Option<SettledLine>, String> {
         const NET: [Column; 3] = [Column::Net, Column::NetCredit, Column::NetDebit];
-        self.check_cells(row)?;
-        let status = self.get(row, Column::Status);
+        self.columns.check(row)?;
+        let status = self.columns.get(row, Column::Status);
         let booking = self.layout.statuses.get(&fold_cell(status));
         let is_left_out = booking.is_some_and(|booking| *booking != BookingStatus::Booked)
-            || (self.layout.has(Column::Payout) && self.get(row, Column::Payout).is_empty());
+            || (self.layout.has(Column::Payout) && self.columns.get(row, Column::Payout).is_empty());
         let Some(mut kind) = self.find_kind(row).filter(|_| !is_left_out) else { return Ok(None) };
-        let has_net = NET.iter().any(|role| !self.get(row, *role).is_empty());
+        let has_net = NET.iter().any(|role| !self.columns.get(row, *role).is_empty());
         if !has_net && kind != SettledKind::Unknown && !self.layout.lists_payouts() {
             // Mollie lists payments that PayPal pays out.
             return Ok(None);
@@ -145,7 +101,7 @@ impl<'r> SettlementRows<'r> {
         let net = self.sum(row, &NET, &net_currency)?;
         let net = net.ok_or_else(|| "it has no amount that the provider has booked".to_owned())?;
         let is_net_only = matches!(kind, SettledKind::Fee | SettledKind::Reserve);
-        let mut currency = match self.get(row, Column::Currency) {
+        let mut currency = match self.columns.get(row, Column::Currency) {
             "" => net_currency.clone(),
             _ => self.read_currency(row, Column::Currency)?,
         };
@@ -158,7 +114,7 @@ impl<'r> SettlementRows<'r> {
                 (net, Decimal::ZERO)
             }
         };
-        let mut word = self.list(row, Column::Type).last().map_or("", |(_, cell)| cell).to_owned();
+        let mut word = self.columns.list(row, Column::Type).last().map_or("", |(_, cell)| cell).to_owned();
         if self.layout.has(Column::Status) && booking.is_none() {
             (kind, word) = (SettledKind::Unknown, format!("{word} with the status {status}"));
         }
@@ -169,9 +125,11 @@ impl<'r> SettlementRows<'r> {
         {
             kind = SettledKind::Unknown;
         }
-        let date =
-            self.days.read(self.get(row, Column::Date)).map_err(|why| self.refuse(row, Column::Date, why))?;
-        let ids: Vec<&str> = self.list(row, Column::Id).map(|(_, cell)| cell).collect();
+        let date = self
+            .days
+            .read(self.columns.get(row, Column::Date))
+            .map_err(|why| self.columns.refuse(row, Column::Date, why))?;
+        let ids: Vec<&str> = self.columns.list(row, Column::Id).map(|(_, cell)| cell).collect();
         // The day of a row depends on the time zone of its download.
         let own =
             if ids.is_empty() { date.to_string() } else { ids.iter().map(|id| cut_number(id)).collect() };
@@ -201,7 +159,7 @@ impl<'r> SettlementRows<'r> {
 
     /// Returns the ids, and the words of the text that may be the number of an order. The others may name a person.
     fn list_references(&self, row: &Row, ids: &[&str]) -> Vec<String> {
-        let words = self.list(row, Column::Text).flat_map(|(_, cell)| cell.split_whitespace());
+        let words = self.columns.list(row, Column::Text).flat_map(|(_, cell)| cell.split_whitespace());
         let words = words.map(|word| word.trim_matches(|letter: char| !letter.is_alphanumeric()));
         let numbers =
             words.filter(|word| word.contains(|letter: char| letter.is_ascii_digit()) && !word.contains('@'));

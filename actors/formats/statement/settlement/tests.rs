@@ -26,8 +26,17 @@ fn read(text: &str) -> StatementFile {
 
 fn list(file: &StatementFile, members: &[&str]) -> Vec<String> {
     let describe = |line: Value| {
-        let texts = members.iter().filter_map(|name| line.get(name).filter(|value| !value.is_null()));
-        texts.map(Value::to_plain_text).collect::<Vec<_>>().join(" ").trim().to_owned()
+        let find = |name: &&str| {
+            let plural = format!("record.{name}s");
+            [(*name).to_owned(), format!("record.{name}"), plural, format!("record.settled.{name}")]
+                .into_iter()
+                .find_map(|path| line.path(&path))
+        };
+        let write = |value: &Value| {
+            let text = value.to_plain_text();
+            syncline_model::money::MoneyAmount::parse(&text).map_or(text, |money| money.amount.to_string())
+        };
+        members.iter().filter_map(find).map(write).collect::<Vec<_>>().join(" ").trim().to_owned()
     };
     file.settled.iter().map(|line| describe(line.to_value())).collect()
 }

@@ -1,14 +1,12 @@
 //! Turns one row of a bank's table into an entry.
 
-use std::collections::BTreeMap;
-
 use regex::Regex;
 use rust_decimal::Decimal;
-use syncline_model::document::rows::{Row, RowFormat, RowSplitter, describe_spoiled};
+use syncline_model::document::rows::Row;
 use syncline_model::money::find_decimals;
 
 use super::cells::{DayReader, names_direction, read_amount};
-use crate::shorten;
+use super::grid::{RoleColumns, get_cell};
 use crate::statement::layout::{BankLayout, BookingStatus, ColumnRole, MoneyDirection, fold_cell, fold_word};
 use crate::statement::{BankEntry, BankLine, TransactionKind, is_reference, join_texts};
 
@@ -36,43 +34,14 @@ pub(super) struct TableEntry {
 /// Reads the rows below one row of column names.
 pub(super) struct EntryReader<'r> {
     layout: &'r BankLayout,
-    names: Vec<&'r str>,
-    places: BTreeMap<ColumnRole, Vec<usize>>,
+    columns: RoleColumns<'r, ColumnRole>,
     name_in_text: Option<Regex>,
     days: DayReader,
-}
-
-pub(in crate::statement) fn get_cell(row: &Row, place: usize) -> &str {
-    row.cells.get(place).and_then(Option::as_deref).unwrap_or_default().trim()
-}
-
-/// Returns the rows that have a cell, or the error of an open quote.
-pub(in crate::statement) fn split_rows(
-    text: &[u8],
-    delimiter: u8,
-) -> impl Iterator<Item = Result<Row, String>> + use<> {
-    let mut rows = RowSplitter::new(RowFormat::Csv { delimiter }, 1);
-    rows.push(text);
-    rows.end();
-    let rows = std::iter::from_fn(move || rows.next_row().map_err(|open| open.to_string()).transpose());
-    let has_cell =
-        |row: &Row| row.fault.is_some() || (0..row.cells.len()).any(|place| !get_cell(row, place).is_empty());
-    rows.filter(move |row| row.as_ref().map_or(true, has_cell))
 }
 
 /// Returns true if a text is that of a balance or a sum, and nothing else.
 pub(super) fn is_summary(text: &str) -> bool {
     text.len() < 30 && SUMMARIES.contains(&&*fold_word(text))
-}
-
-/// Returns the names of a table's columns. One without a name is called by its place: `column 7`.
-pub(in crate::statement) fn name_columns(header: &Row) -> Vec<String> {
-    let name = |place| {
-        Some(get_cell(header, place))
-            .filter(|name| !name.is_empty())
-            .map_or_else(|| format!("column {}", place + 1), str::to_owned)
-    };
-    (0..header.cells.len()).map(name).collect()
 }
 
 /// Returns the bank's id of a row. A spreadsheet saves 000471 as 471, and may add `.0`.
@@ -94,16 +63,9 @@ pub(in crate::statement) fn to_key(id: &str) -> String {
 
 impl<'r> EntryReader<'r> {
     pub(super) fn new(layout: &'r BankLayout, header: &'r Row) -> Self {
-        let names: Vec<&str> = (0..header.cells.len()).map(|place| get_cell(header, place)).collect();
-        let folded: Vec<String> = name_columns(header).iter().map(|name| fold_word(name)).collect();
-        let locate = |own: &Vec<String>| -> Vec<usize> {
-            own.iter().filter_map(|name| folded.iter().position(|other| other == name)).collect()
-        };
-        let places = layout.columns.iter().map(|(role, own)| (*role, locate(own)));
         Self {
             layout,
-            names,
-            places: places.filter(|(_, places)| !places.is_empty()).collect(),
+            columns: RoleColumns::new(header, &layout.columns),
             name_in_text: layout.name_in_text.as_deref().and_then(|pattern| Regex::new(pattern).ok()),
             days: DayReader::new(layout.dates),
         }
@@ -112,43 +74,23 @@ impl<'r> EntryReader<'r> {
     /// Takes note of the notation of a row's days.
     pub(super) fn learn(&mut self, row: &Row) {
         for role in [ColumnRole::Date, ColumnRole::ValueDate] {
-            self.days.learn(self.get(row, role));
-        }
-    }
-
-    /// Returns the name and the content of the role's cells that are not empty.
-    fn list<'c>(&self, row: &'c Row, role: ColumnRole) -> impl Iterator<Item = (&str, &'c str)> {
-        let cells = self
-            .places
-            .get(&role)
-            .into_iter()
-            .flatten()
-            .map(|place| (self.names[*place], get_cell(row, *place)));
-        cells.filter(|(_, cell)| !cell.is_empty())
-    }
-
-    fn get<'c>(&self, row: &'c Row, role: ColumnRole) -> &'c str {
-        self.list(row, role).next().map_or("", |(_, cell)| cell)
-    }
-
-    fn refuse(&self, row: &Row, role: ColumnRole, why: &str) -> String {
-        let first = self.places.get(&role).map_or("", |places| self.names[places[0]]);
-        match self.list(row, role).next() {
-            Some((name, cell)) => format!("`{}` in the column `{}` {why}", shorten(cell), shorten(name)),
-            None => format!("the column `{}` is empty", shorten(first)),
+            self.days.learn(self.columns.get(row, role));
         }
     }
 
     /// Returns true if a row has no digit where its day belongs, as a closing balance or a total.
     pub(super) fn is_undated(&self, row: &Row) -> bool {
-        !self.get(row, ColumnRole::Date).contains(|letter: char| letter.is_ascii_digit() || letter == '#')
+        !self
+            .columns
+            .get(row, ColumnRole::Date)
+            .contains(|letter: char| letter.is_ascii_digit() || letter == '#')
     }
 
     /// Returns true if a row with a day gives a balance or a sum, and has no other party.
     pub(super) fn is_summary(&self, row: &Row) -> bool {
         !self.layout.is_plain
             && [ColumnRole::Name, ColumnRole::PartyAccount].iter().all(|role| {
-                let cell = self.get(row, *role);
+                let cell = self.columns.get(row, *role);
                 cell.is_empty() || is_summary(cell)
             })
             && (0..row.cells.len()).any(|place| is_summary(get_cell(row, place)))
@@ -156,54 +98,32 @@ impl<'r> EntryReader<'r> {
 
     /// Returns the status of a row; `None` if its word is not known.
     pub(super) fn read_status(&self, row: &Row) -> Option<BookingStatus> {
-        let direction = self.layout.directions.get(&fold_cell(self.get(row, ColumnRole::Direction)));
+        let direction = self.layout.directions.get(&fold_cell(self.columns.get(row, ColumnRole::Direction)));
         if direction == Some(&MoneyDirection::Unmoved) {
             return Some(BookingStatus::Pending);
         }
-        if !self.places.contains_key(&ColumnRole::Status) {
+        if !self.columns.has(ColumnRole::Status) {
             return Some(BookingStatus::Booked);
         }
-        self.layout.statuses.get(&fold_cell(self.get(row, ColumnRole::Status))).copied()
+        self.layout.statuses.get(&fold_cell(self.columns.get(row, ColumnRole::Status))).copied()
     }
 
     pub(super) fn has_balance(&self, row: &Row) -> bool {
-        !self.get(row, ColumnRole::Balance).is_empty()
-    }
-
-    fn check_cells(&self, row: &Row) -> Result<(), String> {
-        if let Some(fault) = &row.fault {
-            return Err(fault.clone());
-        }
-        let width = self.names.iter().rposition(|name| !name.is_empty()).map_or(0, |last| last + 1);
-        let needed = self.places.values().flatten().max().map_or(0, |last| last + 1);
-        if row.cells.len() < needed
-            || (width.max(needed)..row.cells.len()).any(|place| !get_cell(row, place).is_empty())
-        {
-            return Err(format!(
-                "it has {} cells, but there are {width} columns: is a quote missing?",
-                row.cells.len()
-            ));
-        }
-        for role in self.places.keys() {
-            if let Some(why) = self.list(row, *role).find_map(|(name, cell)| describe_spoiled(name, cell)) {
-                return Err(why);
-            }
-        }
-        Ok(())
+        !self.columns.get(row, ColumnRole::Balance).is_empty()
     }
 
     fn read_number(&self, row: &Row, role: ColumnRole, currency: &str) -> Result<Option<Decimal>, String> {
-        let Some((_, cell)) = self.list(row, role).next() else { return Ok(None) };
+        let Some((_, cell)) = self.columns.list(row, role).next() else { return Ok(None) };
         read_amount(cell, currency, self.layout.decimal_mark)
             .map(Some)
-            .map_err(|why| self.refuse(row, role, why))
+            .map_err(|why| self.columns.refuse(row, role, why))
     }
 
     /// Returns the amount before fees, negative if it leaves the account.
     fn read_gross(&self, row: &Row, currency: &str) -> Result<Decimal, String> {
         let read = |role| self.read_number(row, role, currency);
-        if !self.places.contains_key(&ColumnRole::Amount) {
-            let read = |role| if self.get(row, role) == "-" { Ok(None) } else { read(role) };
+        if !self.columns.has(ColumnRole::Amount) {
+            let read = |role| if self.columns.get(row, role) == "-" { Ok(None) } else { read(role) };
             return match (read(ColumnRole::Credit)?, read(ColumnRole::Debit)?) {
                 (None, None) => Err("it has no amount".to_owned()),
                 (Some(credit), Some(debit)) if !credit.is_zero() && !debit.is_zero() => {
@@ -212,27 +132,33 @@ impl<'r> EntryReader<'r> {
                 (credit, debit) => Ok(credit.unwrap_or_default() - debit.unwrap_or_default().abs()),
             };
         }
-        let amount = read(ColumnRole::Amount)?.ok_or_else(|| self.refuse(row, ColumnRole::Amount, ""))?;
-        let mark = self.get(row, ColumnRole::Direction);
-        let is_inverted = self.layout.is_inverted() && !names_direction(self.get(row, ColumnRole::Amount));
+        let amount =
+            read(ColumnRole::Amount)?.ok_or_else(|| self.columns.refuse(row, ColumnRole::Amount, ""))?;
+        let mark = self.columns.get(row, ColumnRole::Direction);
+        let is_inverted =
+            self.layout.is_inverted() && !names_direction(self.columns.get(row, ColumnRole::Amount));
         match self.layout.directions.get(&fold_cell(mark)) {
             _ if amount.is_zero() => Ok(amount),
-            _ if !self.places.contains_key(&ColumnRole::Direction) => {
-                Ok(if is_inverted { -amount } else { amount })
-            }
+            _ if !self.columns.has(ColumnRole::Direction) => Ok(if is_inverted { -amount } else { amount }),
             Some(MoneyDirection::Debit) => Ok(-amount.abs()),
             Some(_) if amount > Decimal::ZERO => Ok(amount),
-            Some(_) => {
-                Err(self.refuse(row, ColumnRole::Direction, "marks a credit, but the amount has a minus"))
-            }
+            Some(_) => Err(self.columns.refuse(
+                row,
+                ColumnRole::Direction,
+                "marks a credit, but the amount has a minus",
+            )),
             None if amount < Decimal::ZERO && mark.is_empty() => Ok(amount),
-            None => Err(self.refuse(row, ColumnRole::Direction, "is not known to mark a credit or a debit")),
+            None => Err(self.columns.refuse(
+                row,
+                ColumnRole::Direction,
+                "is not known to mark a credit or a debit",
+            )),
         }
     }
 
     fn read_line(&self, row: &Row, amount: Decimal, status: Option<BookingStatus>) -> BankLine {
-        let get = |role| self.get(row, role);
-        let text = join_texts(self.list(row, ColumnRole::Text).map(|(_, cell)| cell));
+        let get = |role| self.columns.get(row, role);
+        let text = join_texts(self.columns.list(row, ColumnRole::Text).map(|(_, cell)| cell));
         let has_payee = amount < Decimal::ZERO && self.layout.columns.contains_key(&ColumnRole::Payee);
         let mut name = get(if has_payee { ColumnRole::Payee } else { ColumnRole::Name });
         if name.is_empty() {
@@ -257,9 +183,9 @@ impl<'r> EntryReader<'r> {
             name: name.to_owned(),
             party_account: get(ColumnRole::PartyAccount).to_owned(),
             information: join_texts([&*text, reference]),
-            doubt: status
-                .is_none()
-                .then(|| self.refuse(row, ColumnRole::Status, "is not known to mean that it is booked")),
+            doubt: status.is_none().then(|| {
+                self.columns.refuse(row, ColumnRole::Status, "is not known to mean that it is booked")
+            }),
             text,
             ..BankLine::default()
         }
@@ -267,16 +193,18 @@ impl<'r> EntryReader<'r> {
 
     /// Reads a row that is not pending.
     pub(super) fn read(&self, row: &Row, status: Option<BookingStatus>) -> Result<TableEntry, String> {
-        self.check_cells(row)?;
-        let read_day = |role| self.days.read(self.get(row, role)).map_err(|why| self.refuse(row, role, why));
+        self.columns.check(row)?;
+        let read_day = |role| {
+            self.days.read(self.columns.get(row, role)).map_err(|why| self.columns.refuse(row, role, why))
+        };
         let date = read_day(ColumnRole::Date)?;
-        let currency = match self.get(row, ColumnRole::Currency) {
+        let currency = match self.columns.get(row, ColumnRole::Currency) {
             "" => self.layout.currency.clone().unwrap_or_default(),
             "€" => "EUR".to_owned(),
             code => code.to_uppercase(),
         };
         if find_decimals(&currency).is_none() {
-            return Err(self.refuse(row, ColumnRole::Currency, "is no currency, such as EUR"));
+            return Err(self.columns.refuse(row, ColumnRole::Currency, "is no currency, such as EUR"));
         }
         let (gross, read) = (self.read_gross(row, &currency)?, |role| self.read_number(row, role, &currency));
         let fee = match read(ColumnRole::Net)? {
@@ -294,7 +222,7 @@ impl<'r> EntryReader<'r> {
                 ..BankLine::default()
             });
         }
-        let id = clean_id(self.get(row, ColumnRole::Id)).to_owned();
+        let id = clean_id(self.columns.get(row, ColumnRole::Id)).to_owned();
         let entry = BankEntry {
             date,
             value_date: read_day(ColumnRole::ValueDate).unwrap_or(date),
@@ -309,7 +237,7 @@ impl<'r> EntryReader<'r> {
         };
         Ok(TableEntry {
             line: row.line,
-            account: self.get(row, ColumnRole::Account).to_owned(),
+            account: self.columns.get(row, ColumnRole::Account).to_owned(),
             balance: read(ColumnRole::Balance)?,
             is_failed: status == Some(BookingStatus::Failed),
             currency,

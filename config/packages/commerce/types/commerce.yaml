@@ -70,6 +70,7 @@ types:
     since?: text               # the time of the go-live, if it was placed before it
     payments?: [payment]       # what the shop has taken itself, without what arrives on the bank statement
     refunds?: [refund]         # what it has paid back of that
+    listener?: text            # the id of a record to which its invoices send `invoice.decided` and `invoice.status_changed`
     shop_goods?: shop_goods    # set by order to cash, if tables/skus.csv has replaced a SKU
 
   # Those members of a report with the shop's own SKUs.

@@ -77,6 +77,7 @@ functions:
         sales_order: "'the ERP has refused the order'"
         invoice: "'the ERP has refused the invoice'"
         closing: "'the ERP has refused to close its sales order'"
+        address: "'the ERP has refused the corrected address'"
         reduction: "'the ERP has refused to take goods off its sales order'"
         delivery: "'the ERP has refused the delivery'"
         part_delivery: "'the ERP has refused the delivery'"

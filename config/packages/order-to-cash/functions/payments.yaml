@@ -53,6 +53,7 @@ functions:
         booked_before_restore: "'the ERP has ' + about + ' from before the restore. Choose as it is booked there, or say that it is booked by hand'"
         unapplied: "'it was unapplied'"
         reopened: "'it was reopened'"
+        not_returned: "'That payment is not taken back: it has another amount, or not all of it is a payment of invoices'"
     is: sentences[trouble]
 
   # The cause under which an unapplied payment waits. An invoice answers with only a sentence, since earlier payments would refuse more.
@@ -75,26 +76,3 @@ functions:
     takes: {system: text}
     returns: text
     is: "has_role('receivables.reverse_payment') ? system + ' will reverse ' : 'You will be asked to reverse in ' + system + ' '"
-
-  # A provider's day may be in a later time zone than the bank's.
-  may_arrive:
-    takes: {paid: date, until: date, day: date}
-    returns: bool
-    is: "date(add_days(day, 1)) >= paid && day <= until"
-
-  add_met_payout:
-    takes: {payouts: [met_payout], new: met_payout}
-    returns: [met_payout]
-    let:
-      others: "payouts.filter(one, one.key != new.key)"
-    is: "others.filter(one, one.date > new.date) + [new] + others.filter(one, one.date <= new.date)"
-
-  # A text that has a payout's reference is for that one. One that has only its beginning, the merchant's number, is for another.
-  list_met_payouts:
-    takes: {payouts: [met_payout], line: met_line}
-    returns: [text]
-    let:
-      timely: "payouts.filter(one, may_arrive(one.date, one.until, line.date))"
-      named: "timely.filter(one, size(one.digits) >= 10 && line.digits.contains(one.digits))"
-      possible: "size(named) > 0 ? named : timely.filter(one, size(one.digits) < 10 || !line.digits.contains(one.digits.substring(0, 6)))"
-    is: "possible.map(one, one.date <= line.date, one.key) + possible.map(one, one.date > line.date, one.key)"

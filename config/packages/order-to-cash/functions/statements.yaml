@@ -61,17 +61,3 @@ functions:
     is: >-
       line.amount <= 0 || is_whole ? null
       : distinct(shares.map(one, one.number)).map(number, {'number': number, 'amount': sum(groups[number].map(one, one.amount))})
-
-  to_settled_payout:
-    takes: {line: settled_line}
-    returns: {amount: money, date: date, provider: text, fees: money, settled: settled_payout}
-    is:
-      amount: money(-line.amount, line.currency)
-      date: line.date
-      provider: line.name
-      fees: money(line.fee, line.net_currency)
-      settled:
-        number: line.number
-        lines: default(line.lines, 1)
-        until: default(line.until, line.date)
-        converted?: "has(line.converted) ? money(line.converted, line.net_currency) : null"

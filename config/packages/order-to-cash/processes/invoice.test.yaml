@@ -17,6 +17,7 @@ answers:
   book_payment: {id: 1}
   book_refund: {id: 2}
   reverse_payment: {id: 1}
+  book_return: {id: 2}
   pay_back: {id: re_1}
   refund_tax: {}
   create_link: {id: L1, url: "https://pay.example/1"}
@@ -619,3 +620,26 @@ cases:
       - {when: book_payment.failed, detail: the period is closed}
       - decide: Try again
       - {when: book_payment.ok, then: {calls: {answer_payment: {data: {amount: 952 EUR, why: invoice INV9 had only 952.00 EUR open}}, read: {}}}}
+
+  - name: a returned payment is booked on the day of its return, or else by a person
+    steps:
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-2}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - {run: true, then: {state: settled}}
+      - {when: invoice.release, from: payment/L1, data: {amount: 952 EUR, returned: {debit: payment/D1, amount: 952 EUR, date: "2025-12-02"}}}
+      - {when: read.ok, then: {calls: {book_return: {reference: D1-2, payment: L1-2, date: "2025-12-02", amount: 952 EUR}}}}
+      - {when: book_return.failed, then: {exceptions: [{summary: book that the bank has returned it on 2025-12-02}]}}
+      - decide: Try again
+      - when: book_return.ok
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}, then: {state: open, fields: {payments: []}}}
+
+  - name: a listener hears of a write-off with its net amount
+    steps:
+      - {when: invoice.issued, data: {listener: billing_invoice/in_1}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - {when: invoice.write_off, data: {reason: Insolvent}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - when: write_credit.ok
+        result: {id: 3, number: CN3, total: 952 EUR, tax: 152 EUR}
+        then: {calls: {tell_decision: {to: billing_invoice/in_1, data: {kind: write-off, net: -800 EUR}}, read: {}}}
+      - {when: read.ok, then: {calls: {tell_listener: {data: {status: written off}}, tell_order: {}}}}

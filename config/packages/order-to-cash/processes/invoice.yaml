@@ -21,6 +21,7 @@ fields:
   stale: bool
   unconfirmed: bool
   order: text                  # the entity that has issued it; null if somebody has in the ERP
+  listener: text
   told: text
   issued_on: date
   lines: [posted_line]         # as its order has issued it
@@ -42,7 +43,7 @@ fields:
   payments: [booked_payment]
   earlier: [text]
   offered_by: [text]           # all payments that have named it, also those that it did not take or has lost
-  release: {type: {payment: text, amount: money, done: money}}      # a payment that a person unapplies
+  release: {type: {payment: text, amount: money, done: money, returned?: bank_debit}}      # a payment that is unapplied or returned
   wanted: credit_request
   credit: money                # the credit note that is being written
   credit_parts: [part]
@@ -79,11 +80,11 @@ messages:
     is: event
     starts: true
     data: {id: text, date?: date, email?: text, collect: bool, remind?: bool, class?: text, mandate?: text, tax_document?: text, earlier?: [booked_payment],
-           paid?: booked_payment, read?: {erp: invoice, at: text}, lines?: [posted_line]}
+           paid?: booked_payment, read?: {erp: invoice, at: text}, lines?: [posted_line], listener?: text}
     out_of_turn: hold
   invoice.changed: {is: event, starts: true, data: {id: text, paid?: bool}}
   invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
-  invoice.release: {is: event, data: {amount: money}}
+  invoice.release: {is: event, data: {amount: money, returned?: bank_debit}}
   bank.debited: {is: event, data: bank_debit, out_of_turn: ignore}
   # An amount; or all of a payment but what the invoice `keeps`; or else what is open. `refunded`: the money has gone back already.
   invoice.credit_due: {is: event, data: credit_request, out_of_turn: hold}
@@ -135,6 +136,7 @@ page:
       amount: input.amount
       status: "invoice.payments.exists(one, one.reference == input.reference) ? null : 'reversed or paid back'"
     reverse_payment: {label: Reversal of a payment, number: input.reference, amount: input.amount}
+    book_return: {label: Returned payment, number: input.reference, amount: input.amount}
     write_credit: {label: Credit note, amount: result.total, ours: input.total}
     recover: {label: Invoice for a recovery, number: result.number, amount: input.total}
     pay_back: {label: Refund, amount: input.amount}
@@ -143,6 +145,7 @@ page:
     book_payment.ok: "system + ' booked a payment of ' + input.amount + ' for invoice ' + invoice.number + '.'"
     answer_payment.ok: "default(input.data.amount, 0) > 0 || input.data.why == '' ? null : input.to.replace('payment/', 'Payment ') + ' was declined: ' + input.data.why + '.'"
     reverse_payment.ok: "system + ' reversed the payment of ' + input.amount + ' for invoice ' + invoice.number + '.'"
+    book_return.ok: "system + ' booked that the bank has returned ' + input.amount + '.'"
     write_credit.ok: "system + ' booked credit note ' + result.number + ' for ' + result.total + '.'"
     recover.ok: "system + ' took ' + input.total + ' of the write-off back with invoice ' + result.number + ', which gets the payment.'"
     pay_back.ok: "system + ' refunded ' + input.amount + '.'"
@@ -193,6 +196,7 @@ rules:
     prefix: company_prefix()
     today: date(now, company_zone())
     can_reverse: "has_role('receivables.reverse_payment')"
+    can_book_return: "has_role('receivables.book_return')"
     can_recover: "has_role('receivables.debit_invoice')"
     can_refund_tax: "has_role('tax')"
     can_pay_back: "has_role('payments')"
@@ -236,6 +240,7 @@ effects:
   book_payment: {call: receivables.book_payment}
   answer_payment: {send: {to: {entity: item}, event: invoice.taken}, failure: exception}
   reverse_payment: {call: receivables.reverse_payment}
+  book_return: {call: receivables.book_return}
   answer_release: {send: {to: {entity: item}, event: invoice.released}, failure: exception}
   decline_payment: {send: {to: {entity: item}, event: invoice.taken}, failure: exception}
   write_credit: {call: receivables.credit_invoice}
@@ -246,6 +251,8 @@ effects:
   book_refund: {call: receivables.book_refund, failure: exception}
   explain_refund: {send: {to: {entity: item}, event: payment.refund_booked}, failure: exception}
   tell_order: {send: {to: {entity: item}, event: invoice.status_changed}, failure: exception}
+  tell_listener: {send: {to: {entity: item}, event: invoice.status_changed}, failure: exception}
+  tell_decision: {send: {to: {entity: item}, event: invoice.decided}, failure: exception}
   create_link: {call: payments.create_pay_link}
   collect: {call: payments.collect}
   close_link: {call: payments.close_pay_link, failure: exception}
@@ -287,15 +294,16 @@ states:
         Leave it unapplied: {when: "!default(invoice.has_leftover, false)", answer: leave_unapplied, ask: reason}
         It is removed from the ERP; leave it unapplied: {when: "default(invoice.has_leftover, false)", answer: leave_unapplied, ask: reason}
 
-  reversing: {interrupts: paying, call: [reverse_payment]}
+  reversing: {interrupts: paying, call: [reverse_payment, book_return]}
   checking_reversal: {interrupts: paying, call: [read]}
 
   not_reversed:
     interrupts: paying
     hold:
       reason: >-
-        'delete or reverse payment ' + rules.next_release.reference + ' of ' + rules.next_release.amount + ' for invoice ' + invoice.number
-        + ' in the ERP (only to unmatch it would book it twice): ' + invoice.trouble
+        (has(invoice.release.returned) ? 'take payment ' : 'delete or reverse payment ') + rules.next_release.reference + ' of ' + rules.next_release.amount
+        + (has(invoice.release.returned) ? ' off invoice ' + invoice.number + ' in the ERP, and book that the bank has returned it on ' + invoice.release.returned.date
+        : ' for invoice ' + invoice.number + ' in the ERP (only to unmatch it would book it twice)') + ': ' + invoice.trouble
       cause: "'a payment must be reversed in the ERP'"
       choices:
         It is reversed in the ERP: {answer: reversed, ask: reason}

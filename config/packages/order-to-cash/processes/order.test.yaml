@@ -33,6 +33,7 @@ answers:
   return_order: {}
   return_goods: {}
   reduce_order: {}
+  correct_address: {}
   find_documents: {documents: []}
 
 replies: {ask_debtor: debtor.found, pass_payment: payment.booked}
@@ -578,3 +579,31 @@ cases:
       - {when: payment.booked, from: payment/pi_1}
       - {when: invoice.status_changed, from: invoice/INV-9, then: {state: awaiting_refund}}
       - {wait: 3d, then: {exceptions: [{summary: has cancelled goods}]}}
+
+  - name: an address that is corrected after the invoice reaches the open delivery
+    steps:
+      - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - {run: true, then: {state: awaiting_shipment}}
+      - when: order.reported
+        data:
+          shipped: false
+          payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, ship_to: {street: 2 Quay, country: DE}, tax: 152 EUR,
+                  total: 952 EUR, lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]}
+        then: {calls: {correct_address: {id: "7", customer_id: C1, order: {ship_to: {street: 2 Quay}}}}}
+      - {when: correct_address.failed, then: {exceptions: [{summary: refused the corrected address}]}}
+      - {decide: It is booked by hand, reason: changed there, then: {state: awaiting_shipment, calls: []}}
+      - when: order.reported
+        data:
+          shipped: true
+          payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, ship_to: {street: 2 Quay, country: DE}, tax: 152 EUR,
+                  total: 952 EUR, lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]}
+      - {run: true, then: {state: paid}}
+      - when: order.reported
+        data:
+          shipped: true
+          payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, ship_to: {street: 3 Quay, country: DE}, tax: 152 EUR,
+                  total: 952 EUR, lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]}
+        then: {state: paid, calls: []}

@@ -51,6 +51,8 @@ fields:
   items_since: text
   shipped: bool
   shipped_on: date
+  has_moved: bool
+  misaddressed: [text]
   shipment_id: text
   stopped_id: text
   left_warehouse: bool
@@ -134,6 +136,7 @@ page:
       system + ' booked a payment of ' + input.amount + ' for invoice '
       + list_postings(order.books, 'invoice').filter(one, one.id == input.invoice_id)[0].number + '.'
     cancel_order.ok: "system + ' cancelled the sales order.'"
+    correct_address.ok: "system + ' gave the delivery its corrected address.'"
     reduce_order.ok: "system + ' took goods off the sales order.'"
     return_order.ok: "system + ' took the goods back into stock.'"
     return_goods.ok: "system + ' took goods back into stock.'"
@@ -169,6 +172,7 @@ rules:
     can_find_documents: "has_role('receivables.find_documents')"
     can_find_customer: "has_role('receivables.find_customer')"
     can_reduce: "has_role('sales_orders.reduce_order')"
+    can_correct_address: "has_role('sales_orders.correct_address')"
     can_deliver_some: "has_role('sales_orders.deliver_goods')"
     can_return_all: "has_role('sales_orders.return_order')"
     can_return_some: "has_role('sales_orders.return_goods')"
@@ -266,6 +270,7 @@ effects:
   void_tax: {call: tax.void_tax, failure: exception}
   find_documents: {call: receivables.find_documents}
   book_order: {call: sales_orders.book_order}
+  correct_address: {call: sales_orders.correct_address}
   reduce_order: {call: sales_orders.reduce_order}
   cancel_order: {call: sales_orders.cancel_order}
   issue_invoice: {call: receivables.issue_invoice}
@@ -295,7 +300,8 @@ states:
 
   posting:
     call: [ask_debtor, ask_for_credit, find_documents, find_customer, calculate_tax, void_tax, ship_order, stop_shipment, read_deliveries, tell_shop,
-           book_order, cancel_order, reduce_order, deliver_order, deliver_goods, return_order, return_goods, issue_invoice, book_payment, pass_payment]
+           book_order, cancel_order, correct_address, reduce_order, deliver_order, deliver_goods, return_order, return_goods, issue_invoice,
+           book_payment, pass_payment]
     waits_for: [debtor.found, debtor.refused, credit.judged, payment.booked]
 
   invoiced: {}
@@ -331,7 +337,7 @@ states:
         'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because '
         + describe_refusal(order.step, without_step(default(order.trouble, 'see its history')))
       owner_by: >-
-        order.step in ['closing', 'reduction', 'delivery', 'part_delivery', 'return', 'part_return', 'read_deliveries', 'tell_shop']
+        order.step in ['address', 'closing', 'reduction', 'delivery', 'part_delivery', 'return', 'part_return', 'read_deliveries', 'tell_shop']
         ? 'logistics' : 'order-management'
       fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}
       choices:

@@ -307,7 +307,7 @@ cases:
   - name: a payment passes a debit on to its invoice
     steps:
       - when: payment.received
-      - {when: bank.debited, data: {debit: payment/D1, amount: 5 EUR, date: "2025-11-30"}, then: {calls: {decline_debit: {to: payment/D1}}}}
+      - {when: bank.debited, data: {debit: payment/D1, amount: 5 EUR, date: "2025-11-30"}, then: {calls: {answer_debit: {to: payment/D1}}}}
       - run: true
       - {when: bank.debited, data: {debit: payment/D2, amount: 5 EUR, date: "2025-11-30"}, then: {calls: {pass_debit: {to: invoice/INV1}}}}
 
@@ -428,3 +428,39 @@ cases:
       - when: payment.received
         data: {channel: shop, invoices: [], booked_in: invoice/INV2}
         then: {calls: [], exceptions: [{summary: which is booked on invoice INV2 too}]}
+
+  - name: a debit takes its payment back once a person says that the bank has returned it
+    key: D1
+    steps:
+      - {when: payment.received, data: {amount: -119 EUR, returns: L1}, then: {state: withdrawn}}
+      - {decide: The bank has returned it, then: {calls: {ask_return: {to: payment/L1, data: {debit: payment/D1, amount: 119 EUR}}}}}
+      - {when: bank.debit_taken, from: payment/L1, data: {is_taken: false}, then: {exceptions: [{summary: is not taken back}]}}
+      - decide: The bank has returned it
+      - {when: bank.debit_taken, from: payment/L1, data: {is_taken: true}, then: {state: applied, exceptions: [], fields: {rest: 0 EUR}}}
+
+  - name: a returned payment leaves its invoice, and is not applied again
+    steps:
+      - when: payment.received
+      - run: true
+      - {when: bank.returned, data: {debit: payment/D0, amount: 19 EUR, date: "2025-11-30"}, then: {calls: {answer_debit: {data: {is_taken: false}}}}}
+      - run: true
+      - when: bank.returned
+        data: {debit: payment/D1, amount: 119 EUR, date: "2025-11-30"}
+        then: {calls: {release: {to: invoice/INV1, data: {amount: 119 EUR, returned: {date: "2025-11-30"}}}}}
+      - when: invoice.released
+        data: {amount: 119 EUR, why: ""}
+        then: {state: applied, fields: {rest: 0 EUR}, exceptions: [], calls: {answer_debit: {to: payment/D1, data: {is_taken: true}}}}
+      - run: true
+      - {when: bank.returned, data: {debit: payment/D2, amount: 119 EUR, date: "2025-12-01"}, then: {calls: {answer_debit: {data: {is_taken: false}}}}}
+
+  - name: a payout that was booked on a person's word takes one payout of a later file
+    key: L1
+    steps:
+      - {when: payment.received, data: {invoices: [], text: Payout, settled_by: mollie}}
+      - {when: payment.payouts_met, data: {payouts: []}}
+      - {run: true, then: {state: unapplied}}
+      - {when: payment.book_payout, data: {fees: 2}}
+      - {run: true, then: {state: paid_out}}
+      - {when: payment.payouts_met, data: {payouts: [a]}, then: {calls: {confirm_payout: {to: payout/a, data: {is_booked: true}}}}}
+      - {run: true, then: {state: paid_out}}
+      - {when: payment.payouts_met, data: {payouts: [b, a]}, then: {calls: []}}

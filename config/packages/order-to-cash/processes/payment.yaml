@@ -64,6 +64,7 @@ fields:
   dispute: text
   held: [{id: text, amount: money, date: date, is_booked?: bool, refusal?: text}]
   creditors: [text]
+  returned: bank_debit
   other: text
 
 personal:
@@ -89,6 +90,7 @@ messages:
   payment.disputed: {is: event, data: {id: text, amount: money, status: text, reason: text, date?: date}, out_of_turn: hold}
   # A debit that resembles this payment, and an invoice's answer if this is the debit.
   bank.debited: {is: event, data: bank_debit, out_of_turn: ignore}
+  bank.returned: {is: event, data: bank_debit, out_of_turn: defer}
   bank.debit_taken: {is: event, data: {is_taken: bool}, out_of_turn: hold}
   payment.refund_booked: {is: event, data: {amount: money, by_bank?: bool}, out_of_turn: defer}
 
@@ -116,7 +118,8 @@ page:
     payment.received: "'The ' + (data.channel == 'transfer' ? 'bank' : data.channel) + ' reported ' + data.amount + ' from ' + data.payer + '.'"
     book_on_account.ok: "system + ' booked ' + input.amount + ' without an invoice.'"
     move_disputed.ok: "system + ' moved ' + abs(input.amount) + (input.amount > 0 ? ' to the account for disputes.' : ' back to the clearing account.')"
-    bank.debit_taken: "data.is_taken ? 'It is the refund for ' + message.sender.replace('/', ' ') + '.' : null"
+    bank.debit_taken: "data.is_taken ? (message.sender.startsWith('invoice/') ? 'It is the refund for ' : 'It has taken back ') + message.sender.replace('/', ' ') + '.' : null"
+    bank.returned: "'The bank returned ' + data.amount + ' on ' + data.date + '.'"
     invoice.taken: "default(data.amount, 0) == 0 ? null : data.amount + ' was applied to ' + message.sender.replace('/', ' ') + '.'"
     invoice.released: "data.amount == 0 ? null : data.amount + ' was unapplied from ' + message.sender.replace('/', ' ') + '.'"
     payment.refunded: "'The provider reported a refund of ' + data.amount + '.'"
@@ -194,7 +197,8 @@ effects:
   move_disputed: {call: receivables.book_adjustment, failure: exception}
   offer_debit: {send: {to: {entity: item}, event: bank.debited}, failure: exception}
   pass_debit: {send: {to: {entity: item}, event: bank.debited}, failure: exception}
-  decline_debit: {send: {to: {entity: item}, event: bank.debit_taken}, failure: exception}
+  ask_return: {send: {to: {entity: item}, event: bank.returned}, failure: exception}
+  answer_debit: {send: {to: {entity: item}, event: bank.debit_taken}, failure: exception}
   find_payouts: {call: payments.find_payouts, failure: exception}
   meet: {send: {to: {process: payout_meeting, key: item}, event: meeting.received}, failure: exception}
   tell_payout: {send: {to: {process: payout, key: item}, command: payout.received}}
@@ -308,10 +312,18 @@ states:
     interrupts: offering
     hold:
       cause: "'Withdrawal not booked'"
-      reason: "-payment.amount + ' went back to ' + payment.payer + (has(payment.taken_back) ? ', as it seems of payment ' + payment.taken_back : '') + ': ' + payment.text"
+      reason: "-payment.amount + ' went back to ' + payment.payer + (has(payment.taken_back) ? ', as it seems of payment ' + payment.taken_back : '') + ': ' + payment.text + (default(payment.trouble, '').startsWith('That') ? '. ' + payment.trouble : '')"
       missing: "['the reversal of their payment in the ERP']"
       choices:
+        The bank has returned it:
+          when: has(payment.taken_back)
+          answer: returned
+          confirm:
+            amount: -payment.amount
+            text: "'The ERP will book that ' + amount + ' went back to ' + payment.payer + ' on ' + payment.date + '. The invoices that it has paid are then open again.'"
         It is booked by hand: {answer: booked_by_hand, ask: reason}
+
+  returning: {interrupts: offering, call: [ask_return], waits_for: [bank.debit_taken]}
 
   reported_twice:
     interrupts: applied
@@ -325,7 +337,8 @@ states:
   finding_payout: {interrupts: finding, call: [find_payouts]}
   telling_payout: {interrupts: finding, call: [tell_payout, confirm_payout]}
   paid_out: {at: [{time: "now + end_after()", due: end}]}
-  closed: {end: completed, reopen: {payment.refunded: applied, payment.refund_booked: applied, payment.disputed: applied, payment.refund_failed: applied}}
+  closed: {end: completed, reopen: {payment.refunded: applied, payment.refund_booked: applied, payment.disputed: applied, payment.refund_failed: applied,
+                                    bank.returned: applied}}
 
 milestones:
   applied: {reached_in: [applied, paid_out, awaiting_refund], within: 2d, saves: Manual reconciliations saved}

@@ -100,3 +100,8 @@ cases:
       - decide: Book it with its fees; the others are booked by hand
         reason: a reserve
         then: {calls: {book_payout: {date: "2025-11-26", amount: 970.50 EUR, fees: 29.50 EUR, provider: shopify_payments}}}
+
+  - name: a payout whose line a person has had booked already is not booked again
+    steps:
+      - {when: payout.paid, data: {provider: mollie, fees: 29.50 EUR}}
+      - {when: payout.confirm, data: {date: "2025-11-26", is_booked: true}, then: {calls: [], ended: completed}}

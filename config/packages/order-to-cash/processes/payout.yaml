@@ -29,7 +29,7 @@ messages:
     {is: event, starts: true, data: {amount: money, date: date, provider?: text, fees?: money, other?: money, settled?: settled_payout}, out_of_turn: ignore}
   # From its line of the bank statement. The second is only for a payout that is reported already.
   payout.received: {is: command, starts: true, data: {amount: money, date: date, provider?: text, fees?: money}}
-  payout.confirm: {is: command, data: {date: date}, out_of_turn: ignore}
+  payout.confirm: {is: command, data: {date: date, is_booked?: bool}, out_of_turn: ignore}
   payout.failed: {is: event, starts: true, data: {reason: text}, out_of_turn: hold}
   payout.adjust: {is: command, data: {booked: number}}      # what the clearing account has for the converted lines
 

@@ -20,35 +20,20 @@ fields:
 messages:
   fees.charged: {is: event, starts: true, data: {provider: text, date: date, amount: money}}
 
+rules:
+  use: provider_fees
+  edition: 1
+  given:
+    prefix: company_prefix()
+    can_book: "has_role('receivables.book_adjustment')"
+    describe_no_booking: "'the connector of the ERP books no fees'"
+
 effects:
-  book:
-    call: receivables.book_adjustment
-    with:
-      reference: "company_prefix() + entity.key + '-F' + string(provider_fees.entries)"
-      date: provider_fees.date
-      amount: provider_fees.entry
-      account: "'fees'"
-      provider: provider_fees.provider
-    failure: exception
+  book: {call: receivables.book_adjustment, failure: exception}
 
 states:
-  collecting:
-    after:
-      10s:
-        - {when: "provider_fees.due == 0", to: booked}
-        - set: {entry: provider_fees.due, due: "provider_fees.due * 0", entries: "default(provider_fees.entries, 0) + 1"}
-          to: starting
-
-  starting:
-    always:
-      - {when: "has_role('receivables.book_adjustment')", to: booking}
-      - {set: {reason: "'the connector of the ERP books no fees'"}, to: unbooked}
-
-  booking:
-    call: [book]
-    on:
-      book.ok: {to: collecting}
-      book.failed: {set: {reason: error.detail}, to: unbooked}
+  collecting: {after: {10s: {due: quiet}}}
+  booking: {call: [book]}
 
   unbooked:
     hold:
@@ -57,15 +42,6 @@ states:
       fix: {date: {label: Day of the booking, help: Change it only if its period is locked.}}
       choices:
         Try again: {retry: true}
-        They are booked by hand: {to: collecting, ask: reason}
-    on:
-      retry: {to: starting}
+        They are booked by hand: {answer: booked_by_hand, ask: reason}
 
   booked: {end: completed, reopen: {fees.charged: collecting}}
-
-anywhere:
-  fees.charged:
-    set:
-      provider: data.provider
-      date: "has(provider_fees.date) && provider_fees.date > data.date ? provider_fees.date : data.date"
-      due: "data.amount + default(provider_fees.due, data.amount * 0)"

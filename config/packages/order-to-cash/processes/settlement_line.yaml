@@ -19,7 +19,9 @@ fields:
   fee: money
   references: [text]
   payout: text
-  unbooked: money              # the fee that it passes on
+  lost_on: date
+  decided: [decided_booking]
+  trouble: text
 
 messages:
   settlement.listed:
@@ -28,38 +30,29 @@ messages:
     data: {provider: text, number: text, kind: text, code: text, date: date, amount: money, fee: money, references: [text], payout?: text}
     out_of_turn: ignore
   settlement.is_fee: {is: command, data: {reason?: text}}
+  settlement.is_lost: {is: command, data: {date: date}}
+
+actions:
+  It is lost, and refunded in the shop:
+    when: "entity.status == 'disputed'"
+    command: settlement.is_lost
+    ask: {date: {label: Day of the refund, help: "Such as 2027-01-31."}}
+    confirm:
+      books: [move_disputed]
+      amount: -settlement_line.amount
+      text: "system + ' will move ' + amount + ' from the account for disputes back to the clearing account, from which the refund is booked.'"
+
+rules:
+  use: settlement_line
+  edition: 1
+  given: {prefix: company_prefix()}
 
 effects:
-  pass_fee:
-    when: "settlement_line.unbooked != 0"
-    send:
-      to: {process: provider_fees, key: "settlement_line.provider + '-' + settlement_line.unbooked.currency + '-' + string(settlement_line.date).substring(0, 7)"}
-      event: fees.charged
-    with: {provider: settlement_line.provider, date: settlement_line.date, amount: settlement_line.unbooked}
-    failure: exception
+  pass_fee: {send: {to: {process: provider_fees, key: item}, event: fees.charged}, failure: exception}
+  move_disputed: {call: receivables.book_adjustment, failure: exception}
 
 states:
-  new:
-    on:
-      settlement.listed:
-        set:
-          provider: data.provider
-          number: data.number
-          kind: data.kind
-          code: data.code
-          date: data.date
-          amount: data.amount
-          fee: data.fee
-          references: data.references
-          payout: default(data.payout, null)
-          unbooked: "has(data.payout) ? data.fee * 0 : data.kind == 'fee' ? data.amount * -1 : data.fee"
-        to: passing
-
-  passing:
-    call: [pass_fee]
-    always:
-      - {when: "settlement_line.kind in ['unknown', 'chargeback']", to: unexplained}
-      - {to: listed}
+  new: {}
 
   unexplained:
     hold:
@@ -67,18 +60,23 @@ states:
       reason: >-
         settlement_line.provider + ' has booked ' + settlement_line.amount + ' on ' + settlement_line.date + ' as '
         + default(or_null(settlement_line.code), settlement_line.kind) + settlement_line.references.map(one, ', ' + one).join('')
+        + (has(settlement_line.trouble) ? '. The ERP has refused its booking: ' + without_step(settlement_line.trouble) : '')
       missing: "['its booking on the clearing account']"
       choices:
         It is a fee:
           when: "settlement_line.kind == 'unknown' && settlement_line.amount.currency == settlement_line.fee.currency"
           command: settlement.is_fee
           confirm: {amount: settlement_line.amount, text: "'The ERP will book ' + (amount * -1) + ' as fees of ' + settlement_line.provider + '.'"}
-        It is booked by hand: {to: listed, ask: reason}
-    on:
-      settlement.is_fee:
-        when: "settlement_line.kind == 'unknown' && settlement_line.amount.currency == settlement_line.fee.currency"
-        set: {kind: "'fee'", payout: "null", unbooked: "settlement_line.amount * -1"}
-        to: passing
+        Book it as disputed:
+          when: "settlement_line.kind == 'chargeback' && has_role('receivables.book_adjustment')"
+          answer: disputed
+          confirm:
+            books: [move_disputed]
+            amount: abs(settlement_line.amount)
+            text: "system + ' will move ' + amount + (settlement_line.amount < 0 ? ' to' : ' back from') + ' the account for disputes.'"
+        It is booked by hand: {answer: booked_by_hand, ask: reason}
 
-  listed: {at: [{time: "now + end_after()", to: closed}]}
+  moving: {call: [move_disputed]}
+  disputed: {after: {400d: {due: end}}}
+  listed: {at: [{time: "now + end_after()", due: end}]}
   closed: {end: completed}

@@ -14,17 +14,5 @@ messages:
       - {event: payment.received, to: {process: payment, key: body.id}, when: is_receipt_or_return(body), map: to_transfer(body)}
   settled:
     send:
-      - {event: payout.paid, to: {process: payout, key: body.id}, when: "body.kind == 'payout'", map: to_settled_payout(body)}
-      - event: settlement.listed
-        to: {process: settlement_line, key: body.id}
-        when: "body.kind != 'payout'"
-        map:
-          provider: body.name
-          number: body.number
-          kind: body.kind
-          code: body.code
-          date: body.date
-          amount: money(body.amount, body.currency)
-          fee: money(body.fee, body.net_currency)
-          references: body.references
-          payout?: body.payout
+      - {event: payout.paid, to: {process: payout, key: body.id}, when: "body.kind == 'payout'", map: body.record}
+      - {event: settlement.listed, to: {process: settlement_line, key: body.id}, when: "body.kind != 'payout'", map: body.record}

@@ -15,26 +15,6 @@ types:
     information: text
     documents: [payment_share]
 
-  # A line of a provider's settlement file (docs/guides/settlements.md#lines).
-  settled_line:
-    id: text
-    number: text
-    name: text
-    kind: text
-    code: text
-    date: date
-    amount: number
-    currency: text
-    fee: number
-    net_currency: text
-    references: [text]
-    payout?: text
-    converted?: number
-    lines?: number
-    until?: date
-
-  met_payout: {key: text, date: date, until: date, digits: text}
-  met_line: {id: text, date: date, digits: text}
   settled_payout: {number: text, lines: number, until: date, converted?: money}
 
   # Money that has come in, or with a minus has gone back.

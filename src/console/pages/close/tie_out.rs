@@ -5,8 +5,8 @@ use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use serde::Deserialize;
 use syncline_api::{
-    AcceptFindingsRequest, CloseChecklist, FindingStanding, Refusal, TieOutFinding, TieOutRequest,
-    TieOutStatus, write_tie_out_tables,
+    AcceptFindingsRequest, CloseChecklist, FindingStanding, OperateFinance, Refusal, TieOutFinding,
+    TieOutRequest, TieOutStatus, write_tie_out_tables,
 };
 
 use super::report::{ReportView, describe_status, name_tie_out, render_report, render_status};
@@ -14,6 +14,7 @@ use super::{month_path, render_page};
 use crate::Backend;
 use crate::extractors::QueryParams;
 use crate::figures::load_checklist;
+use crate::finance::find_finance;
 use crate::operations::to_problem;
 use crate::pages::inbox::format::{capitalize, format_count, format_number};
 use crate::pages::layout::{ErrorPage, csv_headers};
@@ -111,12 +112,17 @@ pub(super) fn render_checks(list: &CloseChecklist) -> Markup {
 }
 
 pub(super) fn render_tie_outs(visitor: &Visitor, backend: &Backend, list: &CloseChecklist) -> Markup {
+    let finance = find_finance(backend).ok().filter(|_| visitor.may_decide);
+    let shops = finance.map(OperateFinance::list_fetchable_sources).unwrap_or_default();
     html! {
         @if list.tie_outs.is_empty() { p.notice { (CloseChecklist::UNREAD) } }
         @for one in &list.tie_outs {
             @let own = CloseChecklist::join_name(list.month(), &one.company);
             @let may_accept = visitor.may_decide && backend.operate.check_signer(&visitor.who, &own).is_ok();
-            @let render_actions = |findings: &[&TieOutFinding]| html! { @if may_accept { (render_actions(&list.to_name(), findings)) } };
+            @let render_actions = |findings: &[&TieOutFinding]| html! {
+                @if let [finding] = findings { (render_repairs(finding, &shops)) }
+                @if may_accept { (render_actions(&list.to_name(), findings)) }
+            };
             section.tie aria-label=(name_tie_out(&one.ledger, &one.company)) {
                 div.top {
                     h2 {
@@ -140,6 +146,33 @@ pub(super) fn render_tie_outs(visitor: &Visitor, backend: &Backend, list: &Close
                 }
             }
         }
+    }
+}
+
+/// Offers to read the order of an open finding again, which books what is missing, and leads to the pages that can credit or cancel.
+fn render_repairs(finding: &TieOutFinding, shops: &[(String, String)]) -> Markup {
+    let documents = || finding.documents.iter().filter(|_| finding.standing == FindingStanding::Open);
+    let order = documents().find(|one| !one.is_booked && one.kind.ends_with("order"));
+    let invoice = documents().find(|one| one.is_booked && one.kind == "invoice");
+    // The id of a payment is its provider's, so it does not tell one of several shops.
+    let shop = order.and_then(|order| {
+        let own = shops
+            .iter()
+            .filter(|(name, _)| order.id.starts_with(&format!("{name}-")))
+            .max_by_key(|(name, _)| name.len());
+        own.or_else(|| shops.first().filter(|_| shops.len() == 1 && order.kind.contains("payment")))
+    });
+    html! {
+        @if let Some(first) = order.or(invoice) { div.act {
+            @if let Some((source, _)) = shop { form method="post" action="/setup#fetch" {
+                input type="hidden" name="source" value=(source);
+                input type="hidden" name="number" value=(first.number);
+                button.second { "Read the order again, and book it" }
+            } }
+            p { a href={ "/search?q=" (encode(&invoice.unwrap_or(first).number)) } {
+                @if invoice.is_some() { "Find the invoice in Syncline, to credit it" } @else { "Find the order in Syncline" }
+            } }
+        } }
     }
 }
 

@@ -333,6 +333,9 @@ impl Story for InvoiceStory {
         "state recovering",
         "effect recover",
         "effect answer_debit",
+        "effect book_return",
+        "effect tell_listener",
+        "effect tell_decision",
     ];
     const LENGTH: usize = 60;
     // The release overwrote these also on its way past the states that use them. Holds, the close and calls show them where they count.

@@ -27,9 +27,22 @@ pub(super) fn find(Difference { status, input, aspects }: &Difference) -> Option
         Some("only an order that is migrated leaves a refusal by itself because of a SKU")
     } else if input.contains("\"assumed\":true") && was("field report", "\"assumed\":true") {
         Some("an assumed payment keeps the amount that was first reported")
+    } else if find_aspect("field has_moved").is_some() || find_aspect("field sale").is_some_and(is_moved) {
+        Some("an invoiced order takes a corrected address")
     } else {
         find_correction(aspects)
     }
+}
+
+/// Returns true if two orders differ only in their addresses.
+fn is_moved((_, released, today): &(String, String, String)) -> bool {
+    let read = |text: &str| {
+        let mut order: serde_json::Value = serde_json::from_str(text).ok()?;
+        order.as_object_mut()?.remove("ship_to");
+        order["customer"].as_object_mut()?.remove("address");
+        Some(order)
+    };
+    read(released).is_some_and(|order| Some(order) == read(today))
 }
 
 /// Names a correction that was made in the transitions after release 0.4.
