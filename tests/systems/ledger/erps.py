@@ -19,6 +19,7 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass
 from decimal import Decimal
 from pathlib import Path
+from unittest import mock
 
 import fake_netsuite
 import fake_quickbooks
@@ -27,7 +28,7 @@ import yaml
 from kit import Answer, Integration, Refused, Server, parse_json, to_json
 
 from tests.kit import node as base
-from tests.systems.company import overlay, set_key
+from tests.systems.company import add_rows, overlay, set_key
 from tests.systems.real import odoo, tryton
 from tests.systems.real.proxy import OWN_HEADERS, name_write
 
@@ -104,6 +105,10 @@ class Erp(contextlib.ExitStack):
     optional = ("issue_credit_note", "book_payout", "book_adjustment", "debit_invoice")
     # The value of the row for disputes in its table.
     disputes = "Disputes"
+    # The rows of its table that `add_accounts` fills, each with its value.
+    further_rows = {}
+    # Dollars for one unit of its currency, if it has dollars.
+    dollar = None
 
     def __init__(self, folder):
         super().__init__()
@@ -153,6 +158,13 @@ class Erp(contextlib.ExitStack):
         for table in folder.glob(f"tables/{self.system}.csv"):
             table.write_text(re.sub(r"(?m)^(disputes\w*),", rf"\1,{self.disputes}", table.read_text()))
         return integration
+
+    def add_accounts(self, folder):
+        """Adds the accounts adyen, exchange, gift_cards and bad_debts, as far as the connector has rows for them."""
+        if self.further_rows:
+            table = folder / f"tables/{self.system}.csv"
+            table.write_text(re.sub(rf"(?m)^({'|'.join(self.further_rows)}),.*\n", "", table.read_text()))
+            add_rows(folder, self.system, [(name, value, "") for name, value in self.further_rows.items()])
 
     def open_integration(self, folder, is_released):
         if is_released:
@@ -239,9 +251,19 @@ class British(Fake):
 class Xero(British):
     system, released, requests_max, has_drafts = "xero", "order-to-cash+woocommerce+xero", 5, True
     declares, disputes = ("no_terms", "no_negative_payments"), "620"
+    further_rows = {"clearing_card": "092", "clearing_adyen": "093", "exchange": "497", "gift_card_account": "835"}
 
     def start(self):
         self.fake = fake_xero.Xero()
+
+    def add_accounts(self, folder):
+        super().add_accounts(folder)
+        self.enter_context(mock.patch.dict(fake_xero.ACCOUNTS, {"093": "adyen", "835": "gift_cards"}))
+        for code, kind, group in (("093", "BANK", "ASSET"), ("835", "CURRLIAB", "LIABILITY")):
+            self.fake.add("Accounts", {"Code": code, "Type": kind, "Class": group, "Status": "ACTIVE", "CurrencyCode": "GBP"})
+        # By itself, the fake takes payments on two accounts only.
+        prepare = self.fake.prepare_payment
+        self.fake.prepare_payment = lambda one: prepare(one | {"Account": {"Code": "090"}}) | {"Account": one["Account"]}
 
     def list_customers(self):
         return {row["ContactID"]: row["Name"] for row in self.fake.rows["Contacts"]}
@@ -263,9 +285,17 @@ class QuickBooks(British):
     system, released, requests_max = "quickbooks", "order-to-cash+salesforce+quickbooks+avalara", 5
     options, can_discard = ("--access-token", "env:TOKEN"), True
     declares = ("no_terms", "no_liabilities", "no_gift_cards", "no_negative_payments", "searches_by_customer")
+    further_rows = {"clearing_card": "Payment provider", "clearing_adyen": "Adyen", "exchange": "Exchange"}
 
     def start(self):
         self.fake, self.env = fake_quickbooks.QuickBooks(), {"TOKEN": "token"}
+
+    def add_accounts(self, folder):
+        super().add_accounts(folder)
+        for name, kind, group in (("Adyen", "Bank", "Asset"), ("Exchange", "Expense", "Expense")):
+            self.fake.add(
+                "Account", {"Id": name.lower(), "FullyQualifiedName": name, "AccountType": kind, "Classification": group}
+            )
 
     def sign_in(self, node):
         node.connect(self.system)
@@ -277,7 +307,7 @@ class QuickBooks(British):
         kinds = {"Invoice": "invoice", "CreditMemo": "credit_note"}
         for kind in (*kinds, "Payment", "Purchase", "JournalEntry"):
             for row in self.fake.rows[kind]:
-                details = leave_out(row, r"Id|TxnId|DocNumber|PaymentRefNum|SyncToken|MetaData|CustomerRef|EntityRef")
+                details = leave_out(row, r"Id|TxnId|DocNumber|PaymentRefNum|SyncToken|MetaData|CustomerRef|EntityRef|BillAddr")
                 customer = row.get("CustomerRef", row.get("EntityRef", {})).get("value")
                 postings, number = add_up(self.list_debits(kind, row)), row["DocNumber"] if kind in kinds else None
                 yield row["Id"], Document(kinds.get(kind, "other"), postings, row.get("Balance"), customer, number, details)
@@ -299,9 +329,16 @@ class NetSuite(Fake):
     system, released, requests_max, optional = "netsuite", "order-to-cash+netsuite", 28, ("book_payout", "book_adjustment")
     declares = ("no_terms", "no_liabilities", "no_gift_cards")
     accounts = {"1": "bank", "2": "clearing", "3": "fees", "4": "receivables", "5": "sales", "6": "tax", "7": "disputes"}
+    accounts |= {"8": "adyen", "9": "exchange"}
+    further_rows = {"clearing_card": "Payment Clearing", "clearing_adyen": "Adyen", "exchange": "Exchange"}
 
     def start(self):
         self.fake, self.env = fake_netsuite.NetSuite(), fake_netsuite.ENV
+
+    def add_accounts(self, folder):
+        super().add_accounts(folder)
+        self.enter_context(mock.patch.dict(fake_netsuite.ACCOUNT_TYPES, {"8": "Bank", "9": "Expense"}))
+        self.fake.accounts |= {"8": "Adyen", "9": "Exchange"}
 
     def list_customers(self):
         return {record["id"]: record["companyName"] for record in self.fake.list("customer")}
@@ -377,6 +414,7 @@ class Simulated(Erp):
 
 class Real(Erp):
     has_drafts, histories, timeout = True, 6, "30s"
+    optional = (*Erp.optional, "book_return")
 
     def start(self):
         self.program, self.port = self.program_class(HOME / self.system, self.folder), base.find_port()
@@ -397,9 +435,19 @@ class Real(Erp):
 
 class Odoo(Real):
     system, released, requests_max, program_class = "odoo", "order-to-cash+shopify+odoo+stripe", 15, odoo.Erp
-    disputes = "1590"
+    disputes, dollar = "1590", Decimal(odoo.USD_PER_EUR)
+    further_rows = {"clearing_journal_card": "CLR", "clearing_journal_adyen": "WAL", "exchange_account": "2150"}
+    further_rows |= {"write_off_account": "2400", "gift_card_account": "1796X", "gift_card_journal": "GIFT"}
 
     # `change_amounts` needs nothing: it accepts no tax that differs from its own by more than rounding.
+
+    def add_accounts(self, folder):
+        super().add_accounts(folder)
+        call = self.program.call
+        account = call("account.account", "create", {"code": "1796X", "name": "Gift cards", "account_type": "liability_current"})
+        journal = call("account.journal", "create", {"code": "GIFT", "name": "Gift cards", "type": "bank"})
+        methods = call("account.payment.method.line", "search", [["journal_id", "=", journal]])
+        call("account.payment.method.line", "write", methods, {"payment_account_id": account})
 
     def list_customers(self):
         rows = self.program.search("res.partner", [["parent_id", "=", False], ["active", "in", [True, False]]], "name")
@@ -407,10 +455,11 @@ class Odoo(Real):
 
     def name_accounts(self):
         kinds = {"asset_receivable": "receivables", "income": "sales"}
-        codes = {"1776": "tax", "4970": "fees", self.disputes: "disputes"}
+        codes = {"1776": "tax", "4970": "fees", self.disputes: "disputes", "2150": "exchange", "2400": "bad_debts"}
+        codes |= {"1796X": "gift_cards"}
         rows = self.program.search("account.account", [], "code", "account_type")
         names = {row["id"]: kinds.get(row["account_type"]) or codes.get(row["code"], row["code"]) for row in rows}
-        journals = {"BNK1": "bank", "CLR": "clearing"}
+        journals = {"BNK1": "bank", "CLR": "clearing", "WAL": "adyen"}
         return names | {self.program.find_journal(code)["default_account_id"][0]: name for code, name in journals.items()}
 
     def list_documents(self):
@@ -430,7 +479,7 @@ class Odoo(Real):
             yield str(move["id"]), Document(kind, postings, rest, customer, move["name"] or None, details)
         for payment in search("account.payment", [], "state", "amount", "payment_reference"):
             yield f"payment {payment['id']}", Document("other", {}, details=leave_out(payment, "id"))
-        for sale in search("sale.order", [], "origin", "state", "amount_total", "invoice_status", "delivery_status"):
+        for sale in search("sale.order", [], "origin", "state", "amount_total", "delivery_status"):
             yield f"sale {sale['id']}", Document("other", {}, details=leave_out(sale, "id"))
 
 
@@ -445,7 +494,10 @@ class Tryton(Real):
     system, released, requests_max, program_class = "tryton", "order-to-cash+vendure+tryton", 23, tryton.Erp
     accounts = {"1.2.1": "receivables", "4.1.1": "sales", "4.1.2": "sales", "2.2.3": "tax"}
     accounts |= {"1.1.1": "bank", "1.1.3": "clearing", "5.2.2": "fees", "1.1.4": "disputes"}
-    disputes = "1.1.4"
+    accounts |= {"1.1.2": "adyen", "6.2.1": "exchange", "4.3.3": "bad_debts", "2.3.3": "gift_cards"}
+    disputes, dollar = "1.1.4", Decimal("1.08")
+    further_rows = {"clearing_account_card": "1.1.3", "clearing_account_adyen": "1.1.2", "exchange_account": "6.2.1"}
+    further_rows |= {"write_off_account": "4.3.3", "gift_card_account": "2.3.3"}
     headers = {}
 
     def start(self):
@@ -453,6 +505,17 @@ class Tryton(Real):
         password = (self.program.home / "password").read_text()
         user, session = self.ask("common.db.login", "admin", {"password": password})[:2]
         self.headers = {"authorization": "Session " + base64.b64encode(f"admin:{user}:{session}".encode()).decode()}
+
+    def add_accounts(self, folder):
+        """Also lets the connector's user undo a reconciliation, which a returned transfer needs."""
+        super().add_accounts(folder)
+        [group] = self.ask("model.res.group.search", [["name", "=", "Accounting Administration"]], {})
+        for model, name, value in (
+            ("res.user", "login", "syncline"),
+            ("ir.action.wizard", "wiz_name", "account.move.reconcile_lines"),
+        ):
+            found = self.ask(f"model.{model}.search", [[name, "=", value]], {})
+            self.ask(f"model.{model}.write", found, {"groups": [["add", [group]]]}, {})
 
     def handle(self, request):
         # It takes any tax, so the price is changed on its way.

@@ -29,13 +29,14 @@ def build_buyer(erp, number=None, postal_code="20457", **more):
     return {"name": f"Buyer {number}", "email": f"buyer{number}@example.test", "address": address, **more}
 
 
-def build_order(erp, buyer, number=None, quantity=1, price="100.00", tax=None):
+def build_order(erp, buyer, number=None, quantity=1, price="100.00", tax=None, currency=None):
+    currency = currency or erp.currency
     net = Decimal(price) * quantity
     tax = Decimal(tax or round(net * erp.rate / 100, 2))
-    amounts = {name: money(amount, erp.currency) for name, amount in {"unit_price": price, "net": net, "tax": tax}.items()}
+    amounts = {name: money(amount, currency) for name, amount in {"unit_price": price, "net": net, "tax": tax}.items()}
     line = {"sku": SKU, "description": "Widget", "quantity": quantity, "tax_rate": erp.rate, **amounts}
     head = {"number": str(number or next(NUMBERS)), "date": TODAY, "customer": buyer}
-    return head | {"lines": [line], "tax": amounts["tax"], "total": money(net + tax, erp.currency)}
+    return head | {"lines": [line], "tax": amounts["tax"], "total": money(net + tax, currency)}
 
 
 class Changes:
@@ -55,8 +56,10 @@ class Changes:
 class Site(Node):
     """A node that books a shop's orders in an ERP during a `with`."""
 
-    def __init__(self, erp, integration):
-        super().__init__(integration)
+    kinds = KINDS
+
+    def __init__(self, erp, integration, *settings):
+        super().__init__(integration, *settings)
         self.erp = erp
 
     def __enter__(self):
@@ -114,7 +117,7 @@ class Site(Node):
         """Waits until the node knows these orders, and nothing is pending."""
 
         def read_all():
-            return {one["id"]: one["seq"] for kind in KINDS for one in self.list_all(f"entities/{kind}")}
+            return {one["id"]: one["seq"] for kind in self.kinds for one in self.list_all(f"entities/{kind}")}
 
         def is_at_rest():
             if any(one.get("intake") and one["intake"]["requests"] for one in self.request("GET", "/v1/sources").body["items"]):
