@@ -812,6 +812,16 @@ def test_a_customer_who_has_moved_is_invoiced_at_the_new_address_and_stays_as_th
     assert [one["customer"] for one in books.read_figures(TODAY)["entries"][-6:]] == [buyer] * 6
 
 
+def test_the_invoice_address_of_an_order_is_not_synced_as_the_customers_own(books, tmp_path):
+    buyer = {"name": f"Mover {make_reference()}"}
+    customer = books.ensure_customer(**buyer, address=make_address("1 Old Road"))
+    order = make_order(("MUG", 1, "10.00", "1.90", 19), customer=buyer | {"address": make_address("2 New Road")})
+    books.call("issue_invoice", reference=order["number"], customer_id=customer, date=TODAY, order=order)
+    erp = books.erp
+    sync = Integration(tmp_path / "it", f"woocommerce,{erp.system}", env=erp.environment(erp.url), template="customer-sync")
+    assert sync.call("odoo", "read_customer", {"id": customer})["record"]["billing"]["street"] == "1 Old Road"
+
+
 def test_a_corrected_address_reaches_only_the_deliveries_that_have_not_left(books):
     order = make_order(("MUG", 3, "30.00", "5.70", 19), ship_to=make_address("3 Wrong Road"))
     sale = books.book(order)

@@ -344,11 +344,13 @@ operations:
         expect:
           - that: "sum(steps.parts.map(part, part.net + part.tax)) == odoo_money(steps.row.amount_total, steps.currency)"
             else: "'the lines of ' + steps.row.name + ' do not add up to its total'"
+      hint:
+        result: >-
+          default(input.hint.is_new, null) != null
+          ? {'is_new': input.hint.is_new, 'debts': steps.lines.map(row, row.display_type == 'payment_term', odoo_new_debt(row))}
+          : steps.row.partner_id[0] != steps.row.commercial_partner_id[0] ? {'contact': steps.row.partner_id[0]} : null
     result:
-      hint?: >-
-        default(input.hint.is_new, null) != null
-        ? {'is_new': input.hint.is_new, 'debts': steps.lines.map(row, row.display_type == 'payment_term', odoo_new_debt(row))}
-        : steps.row.partner_id[0] != steps.row.commercial_partner_id[0] ? {'contact': steps.row.partner_id[0]} : null
+      hint?: steps.hint
       discount?: steps.discount
       written_off?: steps.written_off
       id: steps.row.id
