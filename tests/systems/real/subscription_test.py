@@ -493,8 +493,8 @@ class TestTrytonBills:
         [missed] = engine.do("bill", day("11-05"))
         report = site.tie_out("11")
         site.node.start()
-        assert re.search(r"Sales less credits +\S+ +\S+ +11.90", report) and "1 sale not in the ledger" in report, report
-        assert f"Order {missed} is not in Tryton" in report
+        assert re.search(r"Sales less credits +\S+ +\S+ +11.90", report) and report.count("is not in Tryton") == 1, report
+        assert f"Order {missed} is not in Tryton" in report and f"The service of {missed} changes deferred" in report
 
     def test_a_cancelled_invoice_is_credited_today_and_a_loose_credit_note_is_a_question(self, site):
         engine = site.billing
