@@ -150,7 +150,8 @@ impl StallWatch {
                 |row: &OutboxRow| now.since(row.since.max(row.effect.due)) > status.class.tolerance();
             let rows = self.list_calls(&status.name, 1).await?;
             let has_late = rows.iter().any(is_late);
-            if let Some(why) = why {
+            // A breaker stays open until a call tries it.
+            if let Some(why) = why.filter(|_| !rows.is_empty()) {
                 if !stall.is_reported && (stall.is_urgent || has_late) {
                     self.open(&status, &why, now).await?;
                     stall.is_reported = true;

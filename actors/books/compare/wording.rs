@@ -8,7 +8,8 @@ use syncline_model::time::Timestamp;
 use super::group::{RecordGroup, RecordKey, RowKey, RowKind};
 use super::{MonthInputs, is_shop};
 use crate::facts::{
-    AccountKind, BookedEntry, DocumentLink, EntryKind, ProviderLine, ProviderLineKind, RecordOrigin, Tender,
+    AccountKind, BookedEntry, DocumentLink, EntryKind, ProviderLine, ProviderLineKind, RecordOrigin,
+    StatedPayment, Tender,
 };
 use crate::plan::SystemPart;
 use crate::report::{FindingCause, FindingDocument, FindingSubject, write_amount};
@@ -148,6 +149,16 @@ fn name_provider_line(line: &ProviderLine) -> &'static str {
     }
 }
 
+fn name_payment(payment: &StatedPayment) -> &'static str {
+    if payment.amount.amount.is_sign_negative() {
+        "repayment for order"
+    } else if payment.via == Tender::GiftCard {
+        "gift card spent on order"
+    } else {
+        "payment for order"
+    }
+}
+
 /// Gives a line of a settlement file its provider as its system.
 fn name_filer(line: &ProviderLine, document: FindingDocument) -> FindingDocument {
     if line.filed_by.is_empty() {
@@ -197,16 +208,9 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         }
         RecordKey::Payment(sale, place) => {
             let (sale, payment) = (&facts.sales[sale], &facts.sales[sale].payments[place]);
-            let kind = if payment.amount.amount.is_sign_negative() {
-                "repayment for order"
-            } else if payment.via == Tender::GiftCard {
-                "gift card spent on order"
-            } else {
-                "payment for order"
-            };
             FindingDocument {
                 id: payment.id.to_string(),
-                ..build(&sale.origin, kind, payment.time.day, Some(&payment.amount))
+                ..build(&sale.origin, name_payment(payment), payment.time.day, Some(&payment.amount))
             }
         }
         RecordKey::Goods(sale, place) => {
@@ -285,6 +289,21 @@ fn list_taxes(group: &RecordGroup, is_booked: bool) -> String {
     };
     let all: Vec<String> = sums.into_iter().filter(|(_, amount)| !amount.is_zero()).map(describe).collect();
     if all.is_empty() { "none".to_owned() } else { all.join(" and ") }
+}
+
+fn describe_accounts(group: &RecordGroup, stated: &str, booked: &str) -> String {
+    if let Some(words) = &group.misplacement {
+        return format!("{booked} {words}");
+    }
+    if group.main != RowKind::Orders {
+        return format!("{booked} has {stated} on the clearing account of another provider");
+    }
+    let uneven = group.subtract(|_| true).into_iter().filter(|(_, amount)| !amount.is_zero());
+    let rows: Vec<String> = uneven.map(|(row, _)| name_row(&row.1).to_lowercase()).collect();
+    format!(
+        "a part of {stated} is on the wrong kind of account in {booked}, so {} differ",
+        rows.join(" and ")
+    )
 }
 
 pub(super) fn summarize(
@@ -366,18 +385,7 @@ pub(super) fn summarize(
             list_taxes(group, false),
             list_taxes(group, true)
         ),
-        FindingCause::OtherAccount if let Some(words) = &group.misplacement => format!("{booked} {words}"),
-        FindingCause::OtherAccount if group.main != RowKind::Orders => {
-            format!("{booked} has {stated} on the clearing account of another provider")
-        }
-        FindingCause::OtherAccount => {
-            let uneven = group.subtract(|_| true).into_iter().filter(|(_, amount)| !amount.is_zero());
-            let rows: Vec<String> = uneven.map(|(row, _)| name_row(&row.1).to_lowercase()).collect();
-            format!(
-                "a part of {stated} is on the wrong kind of account in {booked}, so {} differ",
-                rows.join(" and ")
-            )
-        }
+        FindingCause::OtherAccount => describe_accounts(group, &stated, &booked),
         FindingCause::OtherCustomer => format!("{booked} is for another customer than {stated}"),
         FindingCause::Unapplied => match group.paid_instead {
             Some(other) => format!("{booked} pays {}, but its money is {stated}", name_order(other)),
