@@ -88,10 +88,11 @@ GROUPS = {
     ),
     "ledger-fakes": Group(
         "all situations and histories on those, and 600 orders",
-        12,
-        ("python",),
+        16,
+        ("python", "redis"),
         {
             "situations": f"{LEDGER} -k '{FAKE_ERPS}'",
+            "money on Redis": f"env HISTORY_STORE=redis {LEDGER}/test_money_histories.py -k xero",
             "600 orders": f"env ORDERS=600 {LEDGER} -k 'simulated and midst'",
         },
         environment={"HISTORY_SEED": "{seed}"},
@@ -116,6 +117,12 @@ GROUPS = {
         13,
         ("python", "node"),
         {"real tie-out": "scripts/real tie-out --orders 1 --changes 21"},
+    ),
+    "real-month": Group(
+        "a month in Vendure and Odoo, with settlement files, to its close",
+        12,
+        ("python", "postgres", "node"),
+        {"real month": "scripts/real month --orders 60 --changes 25"},
     ),
     "tryton": Group(
         "the connector for Tryton, on the real one",

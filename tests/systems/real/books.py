@@ -7,12 +7,12 @@ from itertools import product
 from typing import Any, NamedTuple
 
 from .common import from_cents
-from .forms import RETURN_FEE, Order
+from .forms import IDEAL, RETURN_FEE, Order
 from .vendure_catalog import CARD, CURRENCIES, WALLET
 
 ACCOUNTS = ("revenue", "tax", "receivables", "bank", "clearing", "wallet", "fees")
-# The account of each provider.
-CLEARING = {CARD: "clearing", WALLET: "wallet"}
+# The account of each payment method's provider.
+CLEARING = {CARD: "clearing", IDEAL: "clearing", WALLET: "wallet"}
 Json = dict[str, Any]
 # Cents of `revenue` and `tax`, by that account and the tax's name, such as `DE 19 %`.
 Sales = Counter[tuple[str, str]]
@@ -22,9 +22,9 @@ Sales = Counter[tuple[str, str]]
 class Outside:
     """What happened outside the shop, in cents. The keys are the codes of orders."""
 
-    bank: Counter[str] = field(default_factory=Counter)  # by currency, as are the next two
-    paid_out: Counter[str] = field(default_factory=Counter)  # by the wallet, with its fees
+    bank: Counter[str] = field(default_factory=Counter)  # by currency, as is the next
     fees: Counter[str] = field(default_factory=Counter)
+    paid_out: Counter[tuple[str, str]] = field(default_factory=Counter)  # with fees, by clearing account and currency
     paid: Counter[str] = field(default_factory=Counter)
     credited: dict[str, tuple[int, int]] = field(default_factory=dict)  # net and tax
     voided: set[str] = field(default_factory=set)  # cancelled in the ERP, which may take a credit note or not
@@ -104,11 +104,12 @@ def compute_open(order: Json, outside: Outside) -> int:
 def compute_accounts(orders: list[Json], outside: Outside, currency: str) -> Sales:
     """Returns the cents on each account, and for revenue and tax also by the tax's name."""
     cents: Sales = Counter({("bank", ""): outside.bank[currency], ("fees", ""): outside.fees[currency]})
-    cents["wallet", ""] -= outside.paid_out[currency]
+    cents.subtract({(account, ""): outside.paid_out[account, currency] for account in CLEARING.values()})
     for order in (order for order in orders if order["currencyCode"] == currency):
         for (account, tax), amount in compute_sales(order, outside).items():
             cents.update({(account, ""): amount, (account, tax): amount})
-        cents.update({(account, ""): compute_held(order, method) for method, account in CLEARING.items()})
+        for method, account in CLEARING.items():
+            cents[account, ""] += compute_held(order, method)
         cents["receivables", ""] += compute_open(order, outside)
     return cents
 

@@ -1,10 +1,13 @@
-"""Progress messages, amounts and ports."""
+"""Progress messages, amounts, files and ports."""
 
+import csv
 import os
 import secrets
 import socket
 import time
+from collections.abc import Mapping, Sequence
 from decimal import Decimal
+from pathlib import Path
 
 from tests.kit.node import Failure, find_port
 
@@ -23,6 +26,14 @@ def make_debtor_key() -> str:
 
 def from_cents(cents: int) -> Decimal:
     return Decimal(cents).scaleb(-2)
+
+
+def write_csv(path: Path, rows: Sequence[Mapping[str, object]]) -> Path:
+    with path.open("w", newline="", encoding="utf-8") as file:
+        writer = csv.DictWriter(file, list(rows[0]))
+        writer.writeheader()
+        writer.writerows(rows)
+    return path
 
 
 def find_ports(count: int) -> int:

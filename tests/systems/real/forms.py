@@ -7,7 +7,11 @@ from typing import Any
 
 from .vendure_catalog import CARD, CARRIER, CURRENCIES, RETAIL, TRADE, TRANSFER, VARIANTS, WALLET
 
+# A second payment method of the cards' provider, which a run must add to the shop.
+IDEAL = "mollie-ideal"
 KNOWN_BUYER = {"firstName": "Karla", "lastName": "Known", "emailAddress": "karla.known@example.com", "registered": False}
+# Buyers with one VAT number are one customer.
+DUTCH_FIRM = {"firstName": "Daan", "lastName": "de Vries", "emailAddress": "daan@example.com", "vat_id": "NL123456782B01"}
 NAMES = ["Müller", "O'Brien", "Nguyễn", "Smith & Sons", "Øster", 'van "Dijk"', "100% Rossi"]
 
 
@@ -146,7 +150,7 @@ def plan_orders(count: int, chance: random.Random, forms: list[Form] = FORMS) ->
         buyer = chance.choice(regulars) if n % 3 == 0 else make_buyer(f"guest{n}", chance)
         if form.country != "DE":
             buyer = make_buyer(f"abroad{n}", chance) | {"country": form.country}
-            buyer |= {"vat_id": "NL123456782B01"} if form.country == "NL" else {}
+            buyer |= DUTCH_FIRM if form.country == "NL" else {}
         elif form.name == "edited unpaid":  # Only at these prices is its exchange even.
             channel, currency = RETAIL, "EUR"
         elif form.name == "amount refunded":

@@ -177,6 +177,9 @@ class Erp:
         goods = self.search("product.product", [["is_storable", "=", True]], "default_code", "qty_available")
         fields = ("name", "ref", "state", "currency_id", "amount_total", "amount_tax", "amount_residual")
         invoices = self.search("account.move", [["move_type", "=", "out_invoice"], ["state", "!=", "draft"]], *fields)
+        # An invoice that takes a write-off back names the first invoice.
+        orders = {one["name"]: (one["ref"] or "").split(" / ")[0] for one in invoices}
+        orders = {number: orders.get(order.split(", ")[0], order) for number, order in orders.items()}
         drafts = ("account.move", "account.payment", "sale.order", "stock.picking")
         customers = [["partner_share", "=", True], ["ref_company_ids", "=", False], ["parent_id", "=", False]]
         return books | {
@@ -184,7 +187,7 @@ class Erp:
             "invoices": [
                 {
                     "number": one["name"],
-                    "order": (one["ref"] or "").split(" / ")[0],
+                    "order": orders[one["name"]],
                     "currency": one["currency_id"][1],
                     "total": str(to_decimal(one["amount_total"])),
                     "tax": str(to_decimal(one["amount_tax"])),

@@ -14,6 +14,7 @@ Row = dict[str, Any]
 # Accounts of the chart SKR03.
 REVENUE, BAD_DEBTS, EXPENSES = "8200", "2400", "4900"
 CENT = Decimal("0.01")
+INBOUND = ["payment_type", "=", "inbound"]
 
 
 class Saboteur:
@@ -117,6 +118,36 @@ class Saboteur:
     def bank_entry(self) -> list[str]:
         return self._credit_account(self.erp.find_journal("BNK1")["default_account_id"][0], sign=-1)
 
+    def other_journal(self) -> list[str]:
+        """Replaces a card payment with one in the wallet's journal, because a posted entry keeps its journal."""
+        payment = self._find_payment()
+        kept = {name: payment[name] for name in ("date", "memo", "payment_reference")}
+        wallet = self.erp.find_journal("WAL")["id"]
+        [method] = self.call("account.payment.method.line", "search", [["journal_id", "=", wallet], INBOUND], limit=1)
+        place = {"journal_id": wallet, "payment_method_line_id": method}
+        [twin] = self.call("account.payment", "copy", [payment["id"]], default=kept | place)
+        self.call("account.payment", "action_cancel", [payment["id"]])
+        self.call("account.payment", "action_post", [twin])
+        [moved] = self.erp.search("account.payment", [["id", "=", twin]], "name", "move_id")
+        lines = self._list_receivables(self._read_invoice()["id"]) + self._list_receivables(moved["move_id"][0])
+        self.call("account.move.line", "reconcile", lines)
+        return [moved["name"]]
+
+    def between_clearing(self) -> list[str]:
+        return self._move_amount(*(self.erp.find_journal(code)["default_account_id"][0] for code in ("CLR", "WAL")))
+
+    def other_revenue(self) -> list[str]:
+        """Moves the largest line to another revenue account, with the tax that it has."""
+        with self._reopen() as invoice:
+            largest = self._list_lines(invoice["id"])[0]
+            values = {"account_id": self._find_account(REVENUE), "tax_ids": [[6, 0, largest["tax_ids"]]]}
+            self.call("account.move", "write", [invoice["id"]], {"invoice_line_ids": [[1, largest["id"], values]]})
+            self._set_total(invoice["id"], invoice["amount_total"])
+        return [invoice["name"]]
+
+    def between_revenue(self) -> list[str]:
+        return self._move_amount(self._list_lines(self._read_invoice()["id"])[0]["account_id"][0], self._find_account(REVENUE))
+
     def extra_delivery(self) -> list[str]:
         """Sends the invoice's customer one unit of the first stocked product, without a sales order."""
         product = self.erp.search("product.product", [["is_storable", "=", True]], "id")[0]
@@ -165,8 +196,11 @@ class Saboteur:
             self.call("account.move", "write", [draft], {"line_ids": [[1, tax["id"], values]]})
 
     def _credit_account(self, account: int, sign: int = 1) -> list[str]:
+        return self._move_amount(self._find_account(EXPENSES), account, sign)
+
+    def _move_amount(self, debit: int, credit: int, sign: int = 1) -> list[str]:
         amounts = {"balance": sign * float(self.change["amount"])}
-        return [self._post(self._create_entry("Correction", self._find_account(EXPENSES), account, amounts, {}))]
+        return [self._post(self._create_entry("Correction", debit, credit, amounts, {}))]
 
     def _create_entry(self, label: str, debit: int, credit: int, amounts: dict[str, float], shared: Row) -> int:
         lines = [

@@ -1,15 +1,14 @@
 """Plays the orders: what customers, the shop's staff, the bank, a clerk in the ERP and a person at Syncline's inbox do."""
 
-import csv
 import random
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from typing import Any
 
 from tests.kit.node import Failure
 
 from .books import Outside, compute_held, compute_net
-from .common import from_cents, say
+from .common import from_cents, say, write_csv
 from .forms import Order
 from .node import Node
 from .proxy import Proxy
@@ -51,6 +50,8 @@ class Play:
         self.to_repeat: dict[tuple[str, str], list[str]] = {}  # those that a restore may have lost
         self.commands: list[dict[str, Any]] = []
         self.is_restored = False
+        # The day of the bank's next lines, if it is not today.
+        self.day: date | None = None
 
     def plan_restore(self) -> None:
         """Backs the store up at a random moment, and restores it at a later one, at the latest when all is booked."""
@@ -256,7 +257,7 @@ class Play:
         orders = self.shop.list_orders()
         for currency in CURRENCIES:
             if held := sum(compute_held(order, WALLET) for order in orders if order["currencyCode"] == currency):
-                self.outside.paid_out[currency], self.outside.fees[currency] = held, PAYOUT_FEES
+                self.outside.paid_out["wallet", currency], self.outside.fees[currency] = held, PAYOUT_FEES
                 line = self.add_line(held - PAYOUT_FEES, currency, "Wallet Ltd", "Withdrawal")
                 fees = f"fees={from_cents(PAYOUT_FEES)}"
                 self.decisions[f"payment/{line}", "unapplied"] = [
@@ -276,20 +277,14 @@ class Play:
     def add_line(self, cents: int, currency: str, name: str, text: str) -> str:
         """Adds a line to the bank statement, and returns its id."""
         self.outside.bank[currency] += cents
-        line = {"id": f"B{len(self.statement) + 1:05}", "date": datetime.now(UTC).date().isoformat()}
+        line = {"id": f"B{len(self.statement) + 1:05}", "date": str(self.day or datetime.now(UTC).date())}
         line |= {"amount": str(from_cents(cents)), "currency": currency, "name": name, "text": text}
         self.statement.append(line)
         return line["id"]
 
     def import_statement(self) -> None:
-        if not self.statement:
-            return
-        path = self.node.work / "statement.csv"
-        with path.open("w", newline="", encoding="utf-8") as file:
-            writer = csv.DictWriter(file, list(self.statement[0]))
-            writer.writeheader()
-            writer.writerows(self.statement)
-        self.node.tell("batch", path, "--source", "bank")
+        if self.statement:
+            self.node.tell("batch", write_csv(self.node.work / "statement.csv", self.statement), "--source", "bank")
 
     def decide(self, exception: dict[str, Any]) -> bool:
         """Takes the planned decision, once. Returns false if there is none."""

@@ -103,6 +103,7 @@ def install_systems(shop: Shop, erp: Any) -> None:
 
 class Run:
     is_restored = True
+    play_class = Play
 
     def __init__(self, arguments: argparse.Namespace, home: Path, work: Path, stack: ExitStack) -> None:
         """Starts the systems, which `stack` stops."""
@@ -199,7 +200,7 @@ class Run:
         """Returns true if all is equal."""
         self.before = self.erp.read_books()
         self.proxy.share = CUT_SHARE
-        self.game = Play(self.shop, self.erp, self.node, self.proxy, self.plan(), self.chance)
+        self.game = self.play_class(self.shop, self.erp, self.node, self.proxy, self.plan(), self.chance)
         problems = []
         if self.is_restored:
             self.game.plan_restore()
@@ -229,12 +230,15 @@ class Run:
         orders, outside, after = self.shop.list_orders(), self.game.outside, self.erp.read_books()
         postings = after["postings"] + [one | {"amount": -Decimal(one["amount"])} for one in self.before["postings"]]
         rows = books.compare_accounts(orders, outside, postings, self.taxes) + books.compare_stock(self.shop.read_stock(), after)
-        # The month before has its orders as they were placed, and nothing that has happened to them later.
-        early = [order.placed for order in self.game.orders if order.is_early]
-        rows += books.compare_accounts(early, books.Outside(), postings, self.taxes, LAST_MONTH)
+        rows += self.compare_last_month(postings)
         plans = {order.placed["code"]: order for order in self.game.orders if order.placed}
         rows += books.compare_documents(orders, plans, outside, self.before, after)
         return rows, books.compare_invoices(orders, plans, outside, after), after
+
+    def compare_last_month(self, postings: list[books.Json]) -> list[books.Row]:
+        """The month before has its orders as they were placed, and nothing that has happened to them later."""
+        early = [order.placed for order in self.game.orders if order.is_early]
+        return books.compare_accounts(early, books.Outside(), postings, self.taxes, LAST_MONTH)
 
     def check_tie_out(self) -> list[str]:
         """Returns a sentence for each fault of the tie-out, which must find just what people have done."""

@@ -1,6 +1,7 @@
 """Runs the tie-out as a user would, and reads its findings."""
 
 import json
+import re
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -31,9 +32,9 @@ def run_command(node: Node, *arguments: str | Path) -> tuple[int, Any]:
 
 
 def run_alone(node: Node, *options: str) -> tuple[int, Json]:
-    """Runs `syncline tie-out`, which needs no node, with the statement that was imported."""
-    statement = node.work / "statement.csv"
-    more = ["--statement", statement] if statement.exists() else []
+    """Runs `syncline tie-out`, which needs no node, with the statement and the settlement files that were imported."""
+    files = [*node.work.glob("statement.csv"), *sorted(node.work.glob("settlement-*.csv"))]
+    more = [word for file in files for word in ("--statement", str(file))]
     code, (report,) = run_command(node, "tie-out", "--config-dir", node.integration, *more, *options)
     return code, report
 
@@ -43,7 +44,8 @@ def ask_close(node: Node, *arguments: str) -> tuple[int, Json]:
 
 
 def list_numbers(finding: Json) -> set[str]:
-    return {document["number"] for document in finding["documents"]}
+    """A provider's line stands for its order, which only the summary names."""
+    return {document["number"] for document in finding["documents"]} | set(re.findall(r" for order (\w+)", finding["summary"]))
 
 
 def describe(finding: Json) -> str:

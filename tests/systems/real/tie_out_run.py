@@ -44,8 +44,10 @@ SINGLES = [
 ]
 SINGLES += ["other_tax", "other_customer", "delete_payment", "double_payment", "bank_entry", "extra_delivery"]
 SINGLES += ["shop_refund", "shop_cancellation"]
+# These move an amount between two accounts of one kind. Only Odoo's saboteur makes them.
+MOVES = ["other_journal", "between_clearing", "other_revenue", "between_revenue"]
 # These only add a document of their own, so they leave their order as it is.
-LOOSE = ("loose_credit_note", "revenue_entry", "clearing_entry", "bank_entry")
+LOOSE = ("loose_credit_note", "revenue_entry", "clearing_entry", "bank_entry", "between_clearing", "between_revenue")
 # The causes under which a change must be found.
 CAUSES = {
     "cancel_invoice": {"cancelled"},
@@ -60,6 +62,7 @@ CAUSES = {
     **{kind: {"other_amount"} for kind in ("raise_amount", "lower_amount")},
     **{kind: {"missing"} for kind in ("delete_payment", "shop_refund", "shop_cancellation", "unread_order")},
     **{kind: {"no_source"} for kind in ("credit_invoice", *LOOSE)},
+    **{kind: {"other_account"} for kind in MOVES},
 }
 
 
@@ -67,7 +70,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser("scripts/real tie-out", description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--erp", choices=ERPS, default="tryton", help="tryton by default")
     parser.add_argument("--orders", type=int, default=200, metavar="N", help="200 by default; more if the changes need them")
-    parser.add_argument("--changes", type=int, default=100, metavar="N", help="100 by default; 21 are one of each kind")
+    parser.add_argument("--changes", type=int, default=100, metavar="N", help="100 by default; 25 have every kind")
     parser.add_argument("--seed", type=int, default=1, metavar="S", help="decides baskets and changes")
     parser.add_argument("--keep", action="store_true", help="keep shop, ERP and node running until Ctrl-C, also after a failure")
     return parser.parse_args()
@@ -88,6 +91,7 @@ class TieOutRun(Run):
         """Returns the saboteur's kinds, each about equally often, with each pair side by side."""
         units = [[kind] for kind in SINGLES] + [list(pair) for pair in PAIRS.items()]
         self.chance.shuffle(units)
+        units[:0] = [[kind] for kind in MOVES if self.connector == "odoo"]
         kinds: list[str] = []
         for unit in cycle(units):
             if len(kinds) >= self.arguments.changes:
@@ -112,9 +116,7 @@ class TieOutRun(Run):
             require(self.play(), "the orders were not booked right, or the tie-out has a finding in them")
             self.free = self.game.select("plain", "unpaid")
             self.chance.shuffle(self.free)
-            self.check_undisturbed()
-            self.check_seven()
-            self.check_saboteur()
+            self.check()
         except (Failure, RuntimeError) as failure:
             if self.arguments.keep:
                 say(f"FAILED: {failure}")
@@ -123,6 +125,11 @@ class TieOutRun(Run):
         if self.arguments.keep:
             self.keep_running()
         return True
+
+    def check(self) -> None:
+        self.check_undisturbed()
+        self.check_seven()
+        self.check_saboteur()
 
     def check_undisturbed(self) -> None:
         code, close = ask_close(self.node)
@@ -214,7 +221,7 @@ class TieOutRun(Run):
         require(b"write a note on the open differences" in refusal.body, f"signing without a note gives {refusal.body!r}")
         say(f"all seven are named, in {len(findings)} findings and {len(held)} exceptions, though the node was killed in the run")
 
-    def check_saboteur(self) -> None:
+    def sabotage(self) -> list[Json]:
         say(f"a saboteur makes {len(self.kinds)} changes of {len(set(self.kinds))} kinds")
         changes: list[Json] = []
         for kind in self.kinds:
@@ -225,6 +232,10 @@ class TieOutRun(Run):
             else:
                 changes.append(self.plan_change(kind, str(from_cents(self.chance.randint(1, 900)))))
         self.make_changes(changes)
+        return changes
+
+    def check_saboteur(self) -> None:
+        changes = self.sabotage()
         code, report = run_alone(self.node)
         self.check_findings(self.changes + changes, report["findings"])
         require(code == 1, "the command exits with 0")
@@ -237,7 +248,11 @@ class TieOutRun(Run):
 
 
 def main() -> int:
-    arguments = parse_arguments()
+    return carry_out(TieOutRun, parse_arguments())
+
+
+def carry_out(kind: type[TieOutRun], arguments: argparse.Namespace) -> int:
+    """Returns the run's exit code."""
     for stop in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(stop, signal.default_int_handler)
     home = make_folder(Path(os.environ.get("SYSTEMS_DIR") or ROOT / "target/systems").resolve())
@@ -246,7 +261,7 @@ def main() -> int:
     work.chmod(0o711)
     try:
         with ExitStack() as stack:
-            TieOutRun(arguments, home, work, stack).carry_out()
+            kind(arguments, home, work, stack).carry_out()
     except (Failure, RuntimeError, KeyboardInterrupt) as failure:
         say(f"FAILED: {failure}")
         print(f"Logs and data: {work}", file=sys.stderr)

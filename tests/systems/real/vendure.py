@@ -9,8 +9,10 @@ import sqlite3
 import subprocess
 import urllib.error
 import urllib.request
-from contextlib import closing
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from datetime import UTC, datetime
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -23,7 +25,7 @@ ERROR = "... on ErrorResult { errorCode message }"
 ORDER = """id code state currencyCode total totalWithTax taxSummary { taxRate taxBase taxTotal } customer { emailAddress }
     shippingAddress { countryCode } modifications { refund { id } }
     lines { id quantity taxRate proratedLinePrice proratedLinePriceWithTax } fulfillments { state }
-    payments { id method state amount refunds { id state total shipping lines { orderLineId } } }"""
+    payments { id updatedAt method state amount refunds { id updatedAt state total shipping lines { orderLineId } } }"""
 ADDRESS = {"streetLine1": "Königstraße 12", "city": "Hamburg", "postalCode": "22767"}
 
 Json = dict[str, Any]
@@ -186,6 +188,19 @@ class Shop:
                 for column in ["createdAt", "updatedAt", *(["orderPlacedAt"] if table == "order" else [])]:
                     earlier = f"strftime('%Y-%m-%d %H:%M:%f', {column}, '-{seconds} seconds')"
                     database.execute(f'UPDATE "{table}" SET {column} = {earlier} WHERE {condition}', [order["id"]])
+
+    @contextmanager
+    def pretend(self, time: datetime, *orders: Json) -> Iterator[None]:
+        """Dates all that happens in a block back to `time`. A poll then finds these orders, and those placed in the block."""
+        began = datetime.now(UTC)
+        yield
+        tables = ("order_line", "payment", "refund", "fulfillment", "order_modification", "history_entry")
+        with closing(sqlite3.connect(self.work / "shop.sqlite", timeout=60)) as database, database:
+            for table, column in [*product(tables, ("createdAt", "updatedAt")), ("order", "orderPlacedAt")]:
+                earlier = f"strftime('%Y-%m-%d %H:%M:%f', {column}, '-{int((began - time).total_seconds())} seconds')"
+                database.execute(f'UPDATE "{table}" SET {column} = {earlier} WHERE {column} >= ?', [f"{began:%F %T}"])
+            touch = """UPDATE "order" SET updatedAt = strftime('%Y-%m-%d %H:%M:%f') WHERE id = ?"""
+            database.executemany(touch, [[order["id"]] for order in orders])
 
     def add_surcharge(self, order: Json, channel: str, price: int) -> Json:
         """Adds a fee to a paid order and takes a second payment. Stock Vendure has no other line without a product."""
