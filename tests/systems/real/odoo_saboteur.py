@@ -137,16 +137,18 @@ class Saboteur:
         return self._move_amount(*(self.erp.find_journal(code)["default_account_id"][0] for code in ("CLR", "WAL")))
 
     def other_revenue(self) -> list[str]:
-        """Moves the largest line to another revenue account, with the tax that it has."""
+        """Moves a line to another revenue account, with the tax that it has."""
         with self._reopen() as invoice:
-            largest = self._list_lines(invoice["id"])[0]
+            largest = self._find_movable_line(invoice["id"])
             values = {"account_id": self._find_account(REVENUE), "tax_ids": [[6, 0, largest["tax_ids"]]]}
             self.call("account.move", "write", [invoice["id"]], {"invoice_line_ids": [[1, largest["id"], values]]})
             self._set_total(invoice["id"], invoice["amount_total"])
         return [invoice["name"]]
 
     def between_revenue(self) -> list[str]:
-        return self._move_amount(self._list_lines(self._read_invoice()["id"])[0]["account_id"][0], self._find_account(REVENUE))
+        return self._move_amount(
+            self._find_movable_line(self._read_invoice()["id"])["account_id"][0], self._find_account(REVENUE)
+        )
 
     def extra_delivery(self) -> list[str]:
         """Sends the invoice's customer one unit of the first stocked product, without a sales order."""
@@ -230,6 +232,10 @@ class Saboteur:
         return sorted(
             self.erp.search("account.move.line", domain, "account_id", "tax_ids", "balance"), key=lambda one: one["balance"]
         )
+
+    def _find_movable_line(self, invoice: int) -> Row:
+        """Returns the largest line that is not on `REVENUE`, where lines without tax already are."""
+        return next(line for line in self._list_lines(invoice) if line["account_id"][0] != self._find_account(REVENUE))
 
     def _list_receivables(self, move: int) -> list[int]:
         return list(self.call("account.move.line", "search", [["move_id", "=", move], ["account_type", "=", "asset_receivable"]]))
