@@ -150,7 +150,7 @@ pub(crate) struct ClearingAdjustment {
 }
 
 /// A booking that no shop or provider reports, because it was decided here. The tie-out reads it.
-#[derive(Debug, Clone, PartialEq, Data)]
+#[derive(Debug, PartialEq, Data)]
 pub(crate) struct DecidedBooking {
     pub(crate) reference: Text,
     pub(crate) amount: Funds,
@@ -167,8 +167,6 @@ pub(crate) enum DecidedKind {
     Recovery,
     #[data(name = "exchange difference")]
     ExchangeDifference,
-    #[data(name = "lost chargeback")]
-    LostChargeback,
 }
 
 /// The input of `receivables.book_payment`.

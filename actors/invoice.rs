@@ -230,12 +230,16 @@ impl Rules for Invoice {
     type Answer = InvoiceAnswer;
 
     fn must_wait(status: InvoiceStatus, message: &InvoiceMessage) -> bool {
-        use InvoiceMessage::{Credit, CreditDue, Debited, Dispute, Pay, Release, WriteOff};
+        use InvoiceMessage::{
+            Credit, CreditDue, DebitPassed, Debited, Dispute, Pay, Release, Returned, WriteOff,
+        };
         !status.rests()
             && matches!(
                 message,
                 Pay(_)
                     | Debited(_)
+                    | DebitPassed(_)
+                    | Returned(_)
                     | Release(_)
                     | CreditDue(_)
                     | Credit(_)
@@ -267,7 +271,8 @@ impl Rules for Invoice {
             Message::Pay(offer) if self.is_other(&offer.id) => payments::decline_other_invoice(turn)?,
             Message::Pay(offer) => Next::Enter(self.note_offer(offer, turn)?),
             Message::Release(request) => Next::Enter(self.note_release(request, turn)?),
-            Message::Debited(debit) => self.take_debit(debit, turn)?,
+            Message::Debited(debit) | Message::DebitPassed(debit) => self.take_debit(debit, turn)?,
+            Message::Returned(debit) => self.pass_return(debit, turn),
             Message::CreditDue(_)
             | Message::Credit(_)
             | Message::WriteOff { .. }

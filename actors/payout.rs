@@ -73,7 +73,7 @@ pub(crate) enum PayoutMessage {
     #[data(name = "payout.confirm")]
     Confirm {
         date: Date,
-        /// True if a person has had that line booked as a payout already.
+        /// True if a person has booked that line already, or has had it booked.
         #[data(default)]
         is_booked: bool,
     },

@@ -16,18 +16,16 @@ use crate::record::PageRecord;
 #[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConsultedRecord {
-    /// `order`, `invoice`, `payout` or `settlement_line`, as the main company names them.
+    /// `order`, `invoice` or `payout`, as the main company names them.
     pub process: &'static str,
     pub key: SmolStr,
 }
 
-/// Returns the record that has made a reference: an invoice for `-C` or `-W` with a hexadecimal mark, a payout for `-X`, and a line of
-/// a settlement file for `-L`.
+/// Returns the record that has made a reference: an invoice for `-C` or `-W` with a hexadecimal mark, and a payout for `-X`.
 fn find_maker(reference: &str, plan: &TieOutPlan) -> Option<ConsultedRecord> {
     let (key, ending) = reference.strip_prefix(&*plan.prefix)?.rsplit_once('-')?;
     let process = match ending.split_at_checked(1)? {
         ("X", "") => "payout",
-        ("L", "") => "settlement_line",
         ("C" | "W", mark) if u64::from_str_radix(mark, 16).is_ok() => "invoice",
         _ => return None,
     };

@@ -164,7 +164,7 @@ pub(crate) enum ProviderLineKind {
     Other,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct ProviderLine {
     pub(crate) origin: RecordOrigin,
     pub(crate) kind: ProviderLineKind,

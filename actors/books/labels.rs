@@ -14,7 +14,7 @@ const PART: i64 = 1;
 /// Maximum number of a name's words that are compared.
 const WORDS_MAX: usize = 10;
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct EntryLabels {
     pub(crate) references: Vec<SmolStr>,
     pub(crate) journal: SmolStr,

@@ -188,7 +188,7 @@ impl TieOutFacts {
         };
         let number =
             Some(line.read_text("number")).filter(|number| !number.is_empty()).unwrap_or_else(|| id.into());
-        self.provider_lines.push(ProviderLine {
+        let stated = ProviderLine {
             origin: RecordOrigin { system: 0, id: id.into(), number, link: DocumentLink::default() },
             kind,
             time: line.read_time("date")?,
@@ -208,7 +208,23 @@ impl TieOutFacts {
             chargeback: SmolStr::default(),
             is_lost: false,
             filed_by: line.read_text("provider"),
-        });
+        };
+        // The money of a lost chargeback leaves the account for disputes again, and must then be refunded like any other.
+        if let Some(time) = line.read_optional("lost_on", PageRecord::read_time)? {
+            let name =
+                |ending: &str| RecordOrigin { id: format!("{id}-{ending}").into(), ..stated.origin.clone() };
+            let (lost, back) = (ProviderLine { time, fee: None, ..stated.clone() }, -stated.amount.amount);
+            self.provider_lines.extend([
+                ProviderLine { origin: name("L"), amount: lost.amount.with_amount(back), ..lost.clone() },
+                ProviderLine {
+                    origin: name("R"),
+                    kind: ProviderLineKind::Refund,
+                    labels: line.to_labels(),
+                    ..lost
+                },
+            ]);
+        }
+        self.provider_lines.push(stated);
         Ok(())
     }
 

@@ -32,6 +32,10 @@ pub(crate) enum InvoiceMessage {
     Release(ReleaseRequest),
     #[data(name = "bank.debited")]
     Debited(BankDebit),
+    #[data(name = "bank.debit_passed")]
+    DebitPassed(BankDebit),
+    #[data(name = "bank.returned")]
+    Returned(BankDebit),
     #[data(name = "invoice.credit_due")]
     CreditDue(CreditRequest),
     #[data(name = "invoice.credit")]
@@ -108,6 +112,7 @@ pub(crate) enum InvoiceCall {
     },
     ExplainRefund(Text, BookedRefund),
     AnswerDebit(Text, TakenDebit),
+    PassReturn(Text, BankDebit),
     CreateLink {
         reference: Text,
         invoice: Text,

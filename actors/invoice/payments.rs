@@ -7,7 +7,7 @@ use super::messages::InvoiceCall;
 use super::{Invoice, given};
 use crate::commerce::{
     BankDebit, BookedPayment, ErpInvoice, InvoiceMatch, PaymentChannel, PaymentOffer, PaymentToBook,
-    ReleaseRequest, ReleasedPayment, TakenPayment,
+    ReleaseRequest, ReleasedPayment, TakenDebit, TakenPayment,
 };
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
@@ -144,6 +144,18 @@ impl Invoice {
         let Some(offer) = self.offer.take() else { return };
         self.has_leftover = false;
         turn.call(&InvoiceCall::AnswerPayment(offer.payment, answer));
+    }
+
+    /// Passes a return on to the newest transfer of its amount. The one that it resembled is returned already, as of two equal instalments.
+    pub(super) fn pass_return(&self, debit: BankDebit, turn: &mut Turn<'_>) -> Next<InvoiceStatus> {
+        let fits = |one: &&BookedPayment| {
+            one.channel == PaymentChannel::TRANSFER && one.amount == debit.amount && one.date <= debit.date
+        };
+        turn.call(&match self.payments.iter().rfind(fits) {
+            Some(other) => InvoiceCall::PassReturn(other.payment.clone(), debit),
+            None => InvoiceCall::AnswerDebit(debit.debit, TakenDebit { is_taken: false }),
+        });
+        Next::Stay
     }
 
     pub(super) fn note_release(

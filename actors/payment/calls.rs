@@ -62,6 +62,7 @@ pub(crate) enum PaymentCall {
     MoveDisputed(ClearingAdjustment),
     OfferDebit(Text, BankDebit),
     PassDebit(Text, BankDebit),
+    PassReturn(Text, BankDebit),
     AnswerDebit(Text, TakenDebit),
     AskReturn(Text, BankDebit),
     FindPayouts {
@@ -81,7 +82,7 @@ pub(crate) enum PaymentCall {
         #[data(receiver)]
         payout: Text,
         date: Date,
-        /// True if a person has had this line booked as a payout of its own.
+        /// True if a person has booked this line already, or has had it booked.
         #[data(sparse)]
         is_booked: bool,
     },
@@ -243,7 +244,7 @@ impl Payment {
             return Ok(PaymentCall::ConfirmPayout {
                 payout,
                 date: self.date,
-                is_booked: self.is_declared_payout(),
+                is_booked: self.is_booked_otherwise(),
             });
         };
         let stated = StatedPayout {

@@ -83,6 +83,15 @@ impl Payment {
         debit: BankDebit,
         turn: &mut Turn<'_>,
     ) -> Ruled<Self> {
+        // The invoice may have an equal payment. One that has passed the debit here is not asked again.
+        let prefix = given::invoice_prefix(turn)?;
+        let is_first = self.applied.is_empty() && turn.sender().as_ref() == Some(&debit.debit);
+        if let Some(invoice) =
+            self.asked.iter().find(|id| is_first && self.rest.is_zero() && id.starts_with(&*prefix))
+        {
+            turn.call(&PaymentCall::PassReturn(invoice.clone(), debit));
+            return Ok(Next::Stay);
+        }
         let is_whole = debit.amount == self.amount && self.on_account.is_zero() && self.by_hand.is_zero();
         if status != Applied || !self.is_transfer() || !is_whole || !self.can_unapply() {
             turn.call(&PaymentCall::AnswerDebit(debit.debit, TakenDebit { is_taken: false }));

@@ -4,7 +4,9 @@
 use jiff::ToSpan as _;
 use rust_decimal::Decimal;
 
-use super::PaymentStatus::{self, Finding, FindingPayout, Meeting, PaidOut, TellingPayout, Unapplied};
+use super::PaymentStatus::{
+    self, Applied, Finding, FindingPayout, Meeting, PaidOut, TellingPayout, Unapplied,
+};
 use super::calls::FoundPayouts;
 use super::{Payment, drop_first, given};
 use crate::rules::{Funds, Next, Ruled, Text, Turn};
@@ -40,7 +42,9 @@ impl Payment {
             return self.begin_search(turn);
         }
         let is_free = (status == Unapplied && self.loose == self.amount)
-            || (status == PaidOut && self.is_declared_payout() && self.settled_by.is_some());
+            || (matches!(status, Applied | PaidOut)
+                && self.is_booked_otherwise()
+                && self.settled_by.is_some());
         if status == Meeting || (is_free && !payouts.is_empty()) {
             (self.payouts, self.shop_payouts) = (Some(Vec::new()), payouts);
             return Ok(Next::Enter(TellingPayout));
@@ -84,8 +88,8 @@ impl Payment {
     fn try_next_payout(&self, turn: &Turn<'_>) -> Ruled<Self> {
         Ok(Next::Enter(if self.find_next_payout().is_some() || !self.shop_payouts.is_empty() {
             TellingPayout
-        } else if self.is_declared_payout() {
-            PaidOut
+        } else if self.is_booked_otherwise() {
+            if self.fees.is_some() { PaidOut } else { Applied }
         } else if self.invoices.is_empty() || given::can_find_payouts(turn)? {
             Unapplied
         } else {
@@ -93,14 +97,14 @@ impl Payment {
         }))
     }
 
-    /// Returns true if it is booked as a payout on a person's word. A settlement file may still bring that payout.
-    pub(super) fn is_declared_payout(&self) -> bool {
-        self.fees.is_some() && self.by_hand == self.amount
+    /// Returns true if a person or a payout has booked all of it.
+    pub(super) fn is_booked_otherwise(&self) -> bool {
+        self.by_hand == self.amount
     }
 
-    /// Leaves the booking to the payout that has taken the line.
+    /// Leaves the booking to the payout that has taken the line. One that a person has declared may still come in a settlement file.
     pub(super) fn end_as_payout(&mut self) -> Next<PaymentStatus> {
-        if self.is_declared_payout() {
+        if self.fees.is_none() || self.is_booked_otherwise() {
             self.settled_by = None;
         }
         self.by_hand = self.amount.clone();

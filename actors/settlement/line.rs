@@ -10,7 +10,7 @@ use syncline_model::value::Value;
 
 use self::LineStatus::{Closed, Disputed, Listed, Moving, New, Unexplained};
 use super::fees::ChargedFee;
-use crate::commerce::{ClearingAdjustment, DISPUTES, DecidedBooking, DecidedKind};
+use crate::commerce::{ClearingAdjustment, DISPUTES};
 use crate::rules::{
     CallEnd, Data, Funds, GivenSignature, Incoming, Next, Outgoing, RuleResult, Ruled, Rules, Text, Turn,
 };
@@ -19,7 +19,7 @@ use crate::rules::{
 pub(crate) struct SettlementLine {
     provider: Text,
     number: Text,
-    kind: LineKind,
+    kind: ListedKind,
     /// The file's word for an unknown kind.
     code: Text,
     date: Date,
@@ -30,14 +30,12 @@ pub(crate) struct SettlementLine {
     payout: Option<Text>,
     /// The day on which a person says that its chargeback was lost.
     lost_on: Option<Date>,
-    #[data(sparse)]
-    decided: Vec<DecidedBooking>,
     /// The ERP's reason for refusing its booking.
     trouble: Option<Text>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
-enum LineKind {
+enum ListedKind {
     Charge,
     Refund,
     Chargeback,
@@ -141,20 +139,20 @@ impl Rules for SettlementLine {
     }
 
     fn on_message(&mut self, status: LineStatus, message: LineMessage, turn: &mut Turn<'_>) -> Ruled<Self> {
-        let may_be_fee = self.kind == LineKind::Unknown && self.amount.currency() == self.fee.currency();
+        let may_be_fee = self.kind == ListedKind::Unknown && self.amount.currency() == self.fee.currency();
         Ok(match message {
             LineMessage::Listed(_) if status == New => {
                 if self.payout.is_none() {
                     self.pass_fee(
-                        if self.kind == LineKind::Fee { -&self.amount } else { self.fee.clone() },
+                        if self.kind == ListedKind::Fee { -&self.amount } else { self.fee.clone() },
                         turn,
                     );
                 }
-                let is_unexplained = matches!(self.kind, LineKind::Unknown | LineKind::Chargeback);
+                let is_unexplained = matches!(self.kind, ListedKind::Unknown | ListedKind::Chargeback);
                 Next::Enter(if is_unexplained { Unexplained } else { Listed })
             }
             LineMessage::IsFee if status == Unexplained && may_be_fee => {
-                (self.kind, self.payout) = (LineKind::Fee, None);
+                (self.kind, self.payout) = (ListedKind::Fee, None);
                 self.pass_fee(-&self.amount, turn);
                 Next::Enter(Listed)
             }
@@ -171,16 +169,12 @@ impl Rules for SettlementLine {
         &mut self,
         status: LineStatus,
         LineOutcome::MoveDisputed(end): LineOutcome,
-        turn: &mut Turn<'_>,
+        _: &mut Turn<'_>,
     ) -> Ruled<Self> {
         Ok(match end {
-            CallEnd::Ok(()) if status == Moving && self.lost_on.is_some() => {
-                let ClearingAdjustment { reference, amount, .. } = self.build_move(turn)?;
-                self.decided.push(DecidedBooking { reference, amount, kind: DecidedKind::LostChargeback });
-                Next::Enter(Listed)
-            }
+            CallEnd::Ok(()) if status == Moving && self.lost_on.is_some() => Next::Enter(Listed),
             CallEnd::Ok(()) if status == Moving => {
-                (self.kind, self.trouble) = (LineKind::Disputed, None);
+                (self.kind, self.trouble) = (ListedKind::Disputed, None);
                 Next::Enter(if self.amount.is_negative() { Disputed } else { Listed })
             }
             CallEnd::Failed(why) if status == Moving && self.lost_on.is_none() => {
@@ -197,7 +191,7 @@ impl Rules for SettlementLine {
 
     fn on_answer(&mut self, _: LineStatus, answer: LineAnswer, _: &mut Turn<'_>) -> Ruled<Self> {
         Ok(match answer {
-            LineAnswer::Disputed if self.kind == LineKind::Chargeback => Next::Enter(Moving),
+            LineAnswer::Disputed if self.kind == ListedKind::Chargeback => Next::Enter(Moving),
             LineAnswer::Disputed => Next::Guarded,
             LineAnswer::BookedByHand => Next::Enter(Listed),
         })

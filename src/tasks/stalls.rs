@@ -211,7 +211,11 @@ impl StallWatch {
             *counts.entry(entity.kind()).or_default() += 1;
         }
         let name = |(kind, count): (&str, usize)| {
-            format!("{count} {}{}", kind.replace('_', " "), if count == 1 { "" } else { "s" })
+            format!(
+                "{count} {}{}",
+                kind.replace('_', " "),
+                if count == 1 || kind.ends_with('s') { "" } else { "s" }
+            )
         };
         let mut waiting: Vec<String> = counts.into_iter().map(name).collect();
         let others =

@@ -14,7 +14,7 @@ use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind, RowPost};
 use super::links::EntryLinks;
 use super::matching::StatedMoney;
 use super::money::{MoneyAccount, list_booked};
-use super::providers::{list_names, list_stated};
+use super::providers::{list_doubled, list_names, list_stated};
 use super::sheet::TieOutSheet;
 use crate::facts::{AccountKind, BookedEntry, ProviderLine, ProviderLineKind};
 use crate::month::BookMonth;
@@ -51,6 +51,7 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
             "Only the shop vouches for {count} of the month's charges and refunds, because neither their provider nor a settlement file has them. Their fees, payouts and balance are not compared."
         ))),
     }
+    list_doubled(links, &stated).into_iter().for_each(|group| sheet.add(group));
     let mut booked = list_booked(links, kind);
     let mut chargebacks = ChargebackEntries::take_from(links, &mut booked);
     let account = MoneyAccount { links, kind, stated, booked };

@@ -118,7 +118,7 @@ impl SaleDeferrals<'_> {
         if self.booked.is_empty() && inputs.facts.deferred_since.is_some_and(|since| first.day < since) {
             return None;
         }
-        let mut group = RecordGroup::new(FindingSubject::Order, RowKind::Deferred);
+        let mut group = RecordGroup::new(FindingSubject::Entry, RowKind::Deferred);
         group.records.extend(self.periods.iter().map(|(place, _)| RecordKey::Period(*place)));
         for (place, one) in self.booked.iter().filter(|(_, one)| month.has(one.day)) {
             group.records.push(RecordKey::Deferral(*place));

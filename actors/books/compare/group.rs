@@ -105,7 +105,7 @@ pub(super) struct RecordGroup {
     /// A fault that leaves all amounts right.
     pub(super) flaw: Option<FindingCause>,
     pub(super) excuse: GroupExcuse,
-    /// Continues the name of its entry, if only its accounts are wrong.
+    /// Continues the names of its records, if only its accounts are wrong.
     pub(super) misplacement: Option<String>,
     /// Advice for whoever reads its finding.
     pub(super) hint: Option<&'static str>,

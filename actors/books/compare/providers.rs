@@ -6,13 +6,14 @@ use rust_decimal::Decimal;
 use syncline_model::value::SmolStr;
 
 use super::MonthInputs;
-use super::group::{RecordKey, RowKind};
+use super::group::{RecordGroup, RecordKey, RowKind};
 use super::links::EntryLinks;
 use super::matching::StatedMoney;
 use super::money::list_payments;
 use crate::facts::{ProviderLine, ProviderLineKind, Tender};
 use crate::month::count_days;
 use crate::plan::SystemPart;
+use crate::report::{FindingCause, FindingSubject};
 
 /// The shops' payments that no line of a provider has taken yet.
 struct ShopPayments<'l, 'f> {
@@ -48,6 +49,16 @@ fn get_provider<'f>(links: &EntryLinks<'f>, one: &StatedMoney) -> &'f str {
     }
 }
 
+/// Returns true unless the shop names another provider than the line's.
+fn is_of_provider(links: &EntryLinks<'_>, one: &StatedMoney, line: &ProviderLine) -> bool {
+    if line.filed_by.is_empty() {
+        let own = &links.inputs.plan.systems[line.origin.system].kind;
+        return ["", own].contains(&get_provider(links, one));
+    }
+    let names = list_names(links, one.record);
+    names.is_empty() || names.contains(&&*line.filed_by)
+}
+
 impl<'l, 'f> ShopPayments<'l, 'f> {
     fn new(links: &'l EntryLinks<'f>) -> Self {
         let lines = &links.inputs.facts.provider_lines;
@@ -66,16 +77,6 @@ impl<'l, 'f> ShopPayments<'l, 'f> {
         Self { links, left, by_id, by_sale, by_amount }
     }
 
-    /// Returns true unless the shop names another provider than the line's.
-    fn is_of_provider(&self, one: &StatedMoney, line: &ProviderLine) -> bool {
-        if line.filed_by.is_empty() {
-            let own = &self.links.inputs.plan.systems[line.origin.system].kind;
-            return ["", own].contains(&get_provider(self.links, one));
-        }
-        let names = list_names(self.links, one.record);
-        names.is_empty() || names.contains(&&*line.filed_by)
-    }
-
     /// Returns those at these places that are left, and move money the same way as the line.
     fn list_open<'s>(
         &'s self,
@@ -88,7 +89,7 @@ impl<'l, 'f> ShopPayments<'l, 'f> {
 
     fn find_of_sale(&self, line: &ProviderLine, sale: usize) -> Option<usize> {
         let open = self.list_open(self.by_sale.get(&sale)?.iter().copied(), line);
-        let own = open.filter(|(_, one)| self.is_of_provider(one, line));
+        let own = open.filter(|(_, one)| is_of_provider(self.links, one, line));
         own.min_by_key(|(_, one)| one.amount != line.amount).map(|(place, _)| place)
     }
 
@@ -98,7 +99,7 @@ impl<'l, 'f> ShopPayments<'l, 'f> {
         let equal =
             self.by_amount.get(&line.amount.amount).filter(|_| is_of_order && !line.filed_by.is_empty())?;
         let open = self.list_open(equal.iter().copied(), line);
-        let own = open.filter(|(_, one)| self.is_of_provider(one, line) && one.amount == line.amount);
+        let own = open.filter(|(_, one)| is_of_provider(self.links, one, line) && one.amount == line.amount);
         let (gap, place) = own.map(|(place, one)| (count_days(one.time.day, line.time.day), place)).min()?;
         (gap <= self.links.inputs.plan.rules.count_transit_days()).then_some(place)
     }
@@ -155,4 +156,38 @@ pub(super) fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
         payments.left.into_iter().filter_map(|one| one.filter(is_left)).collect();
     stated.splice(..0, all);
     stated
+}
+
+/// Returns a group for each refund that only a shop states, and that has the amount of a chargeback which is still disputed. Its money has
+/// then left the clearing account twice.
+pub(super) fn list_doubled(links: &EntryLinks<'_>, stated: &[StatedMoney]) -> Vec<RecordGroup> {
+    let lines = &links.inputs.facts.provider_lines;
+    let disputed = || lines.iter().enumerate().filter(|(_, line)| line.kind == ProviderLineKind::Disputed);
+    let mut open: Vec<_> = disputed().filter(|(_, line)| line.amount.amount.is_sign_negative()).collect();
+    for (_, back) in disputed().filter(|(_, line)| line.amount.amount.is_sign_positive()) {
+        let is_ended =
+            |line: &ProviderLine| line.filed_by == back.filed_by && line.amount.amount == -back.amount.amount;
+        if let Some(place) = open.iter().position(|(_, line)| is_ended(line)) {
+            open.remove(place);
+        }
+    }
+    let build = |(place, line): (usize, &ProviderLine)| {
+        let refund = stated.iter().find(|one| {
+            matches!(one.record, RecordKey::Payment(..))
+                && one.amount == line.amount
+                && one.time.day >= line.time.day
+                && is_of_provider(links, one, line)
+        })?;
+        let mut group = RecordGroup {
+            records: vec![RecordKey::Provider(place), refund.record],
+            flaw: Some(FindingCause::OtherAccount),
+            misapplied: line.amount.amount,
+            misplacement: Some("have both left the clearing account".to_owned()),
+            hint: Some("If the chargeback is lost, say so on the page of its line."),
+            ..RecordGroup::new(FindingSubject::Payment, RowKind::Charges)
+        };
+        group.book(RowKind::Charges, refund.time.day, Decimal::ZERO, line.amount.currency());
+        Some(group)
+    };
+    open.into_iter().filter_map(build).collect()
 }

@@ -293,7 +293,7 @@ fn list_taxes(group: &RecordGroup, is_booked: bool) -> String {
 
 fn describe_accounts(group: &RecordGroup, stated: &str, booked: &str) -> String {
     if let Some(words) = &group.misplacement {
-        return format!("{booked} {words}");
+        return format!("{} {words}", if booked.is_empty() { stated } else { booked });
     }
     if group.main != RowKind::Orders {
         return format!("{booked} has {stated} on the clearing account of another provider");

@@ -201,6 +201,13 @@ fn a_debit_that_shares_two_of_payer_amount_and_number_is_a_return() {
 }
 
 #[test]
+fn of_equal_receipts_a_return_takes_the_one_whose_number_it_has() {
+    let rows = "2026-10-01;EUR;49;Acme;INV1\n2026-11-01;EUR;49;Acme;INV2\n2026-11-05;EUR;-49;Acme;Back INV1";
+    let file = read(&format!("date;currency;amount;name;text\n{rows}\n"));
+    assert_eq!(list(&file, "returns")[2], list(&file, "id")[0]);
+}
+
+#[test]
 fn a_row_that_fails_later_is_taken_back() {
     let [booked, failed] = ["COMPLETED", "REVERTED"]
         .map(|state| read(&format!("id,date,amount,currency,State\nT,2026-12-23,5,EUR,{state}\n")));

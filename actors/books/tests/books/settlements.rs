@@ -85,3 +85,41 @@ fn the_fee_of_a_payout_on_its_way_does_not_join_the_months_other_fees() {
     let findings = crate::company::list_findings(&company.tie_out("2026-12"));
     assert!(findings.len() == 2 && findings.iter().all(|one| one.starts_with("on its way")), "{findings:?}");
 }
+
+#[test]
+fn a_lost_chargeback_of_a_file_needs_its_refund() {
+    let lost_on = "2026-12-08";
+    let hold = |id: &str, day: &str, cents: i64| {
+        with(entry(id, day, &[line("clearing", -cents), line("other", cents)]), &json!({"references": [id]}))
+    };
+    let mut company = build(11_900, 50, "mollie");
+    company.settled.push(
+        json!({"id": "d", "number": "chb_1", "provider": "mollie", "kind": "disputed", "date": PAID_OUT,
+                                "amount": euros(-11_900), "fee": euros(0), "references": ["chb_1"]}),
+    );
+    company.entries.push(hold("d", PAID_OUT, 11_900));
+    assert_eq!(list_summaries(&company), [""; 0]);
+
+    company.settled.last_mut().expect("the line")["lost_on"] = json!(lost_on);
+    company.entries.push(hold("d-L", lost_on, -11_900));
+    assert_eq!(list_summaries(&company), ["Refund chb_1 is not in Erp."]);
+
+    let back = with(
+        company.sales[0]["payments"][0].clone(),
+        &json!({"id": "re_7", "reference": "", "at": lost_on, "amount": euros(-11_900)}),
+    );
+    company.sales[0]["payments"].as_array_mut().expect("payments").push(back);
+    company.sales[0]["credits"] = json!([{"id": "re_7", "at": lost_on, "amount": euros(11_900)}]);
+    company.entries.extend([
+        invoice("CN-1", "INV-7-C1a", lost_on, -10_000),
+        payment("R-1", "CN-1", lost_on, "clearing", -11_900),
+    ]);
+    assert_eq!(list_summaries(&company), [""; 0]);
+
+    company.settled.last_mut().expect("the line")["lost_on"] = Json::Null;
+    company.entries.retain(|entry| entry["id"] != "d-L");
+    assert_eq!(
+        list_summaries(&company),
+        ["Chargeback chb_1 and repayment for order 7 have both left the clearing account."]
+    );
+}

@@ -1,5 +1,6 @@
 //! Finds the debits that take a known credit back, and the known entries that the bank now lists as failed.
 
+use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 
 use jiff::Span;
@@ -122,7 +123,10 @@ impl ReturnFinder {
             let distance =
                 |other: Date| i64::from((if is_credit { other - day } else { day - other }).get_days());
             let near = others.filter(|(other, _)| (0..=RETURN_DAYS).contains(&distance(*other)));
-            known.counterpart = near.min_by_key(|(other, _)| distance(*other)).cloned();
+            // A customer may pay the same amount each month, so the one that shares the most counts.
+            let mut shared = HashMap::<&(Date, String), usize>::new();
+            near.clone().for_each(|line| *shared.entry(line).or_default() += 1);
+            known.counterpart = near.min_by_key(|line| (Reverse(shared[line]), distance(line.0))).cloned();
         }
     }
 }

@@ -69,3 +69,13 @@ functions:
         default(invoice.refusal, null) != null ? 'transfer it, because the payment provider has refused: ' + invoice.refusal
         : invoice.payments.exists(one, one.channel == 'shop') ? 'refund it in the shop' : 'transfer it'
     is: "how + (invoice.back > sum(invoice.payments.map(one, one.amount)) ? '. It was settled in the ERP, so check there that money came for it' : '')"
+
+  # Says what a person must do in the ERP for a payment that is unapplied or returned.
+  describe_reversal:
+    takes: {payment: booked_payment, number: text, returned_on?: date}
+    returns: text
+    let:
+      named: "'payment ' + payment.reference + ' of ' + payment.amount"
+    is: >-
+      returned_on == null ? 'delete or reverse ' + named + ' for invoice ' + number + ' in the ERP (only to unmatch it would book it twice)'
+      : 'take ' + named + ' off invoice ' + number + ' in the ERP, and book that the bank has returned it on ' + returned_on

@@ -61,3 +61,10 @@ functions:
     is: >-
       line.amount <= 0 || is_whole ? null
       : distinct(shares.map(one, one.number)).map(number, {'number': number, 'amount': sum(groups[number].map(one, one.amount))})
+
+  describe_settled_line:
+    takes: {line: map}
+    returns: text
+    let:
+      kind: "line.kind == 'chargeback' && line.amount.amount > 0 ? 'the reversal of a chargeback' : default(or_null(line.code), line.kind)"
+    is: "line.provider + ' has booked ' + line.amount + ' on ' + line.date + ' as ' + ([kind] + line.references).join(', ')"

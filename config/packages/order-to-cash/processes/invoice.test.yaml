@@ -643,3 +643,13 @@ cases:
         result: {id: 3, number: CN3, total: 952 EUR, tax: 152 EUR}
         then: {calls: {tell_decision: {to: billing_invoice/in_1, data: {kind: write-off, net: -800 EUR}}, read: {}}}
       - {when: read.ok, then: {calls: {tell_listener: {data: {status: written off}}, tell_order: {}}}}
+
+  - name: a debit that a payment passes on waits for a booking, and a return goes to a transfer of its amount
+    steps:
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-1}}
+      - {when: bank.debit_passed, from: payment/L1, data: {debit: payment/D1, amount: 952 EUR, date: "2025-12-02"}, then: {verdict: deferred}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {run: true, then: {calls: {answer_payment: {}, read: {}, answer_debit: {to: payment/D1, data: {is_taken: false}}}}}
+      - {when: bank.returned, data: {debit: payment/D1, amount: 952 EUR, date: "2025-12-02"}, then: {calls: {pass_return: {to: payment/L1}}}}
+      - run: true
+      - {when: bank.returned, data: {debit: payment/D2, amount: 952 EUR, date: "2025-11-02"}, then: {calls: {answer_debit: {data: {is_taken: false}}}}}

@@ -86,6 +86,9 @@ messages:
   invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
   invoice.release: {is: event, data: {amount: money, returned?: bank_debit}}
   bank.debited: {is: event, data: bank_debit, out_of_turn: ignore}
+  # From one of its payments: a debit that resembles it, and a return of an amount that it has lost already.
+  bank.debit_passed: {is: event, data: bank_debit}
+  bank.returned: {is: event, data: bank_debit}
   # An amount; or all of a payment but what the invoice `keeps`; or else what is open. `refunded`: the money has gone back already.
   invoice.credit_due: {is: event, data: credit_request, out_of_turn: hold}
   # Without an amount, all that is left. What was paid for it is paid back.
@@ -246,6 +249,7 @@ effects:
   write_credit: {call: receivables.credit_invoice}
   recover: {call: receivables.debit_invoice}
   answer_debit: {send: {to: {entity: item}, event: bank.debit_taken}, failure: exception}
+  pass_return: {send: {to: {entity: item}, event: bank.returned}, failure: exception}
   refund_tax: {call: tax.refund_tax, failure: exception}
   pay_back: {call: payments.pay_back}
   book_refund: {call: receivables.book_refund, failure: exception}
@@ -300,10 +304,7 @@ states:
   not_reversed:
     interrupts: paying
     hold:
-      reason: >-
-        (has(invoice.release.returned) ? 'take payment ' : 'delete or reverse payment ') + rules.next_release.reference + ' of ' + rules.next_release.amount
-        + (has(invoice.release.returned) ? ' off invoice ' + invoice.number + ' in the ERP, and book that the bank has returned it on ' + invoice.release.returned.date
-        : ' for invoice ' + invoice.number + ' in the ERP (only to unmatch it would book it twice)') + ': ' + invoice.trouble
+      reason: "describe_reversal(rules.next_release, invoice.number, default(invoice.release.returned.date, null)) + ': ' + invoice.trouble"
       cause: "'a payment must be reversed in the ERP'"
       choices:
         It is reversed in the ERP: {answer: reversed, ask: reason}
@@ -436,7 +437,8 @@ states:
             text: "system + ' will write ' + amount + ' off with a credit note, which also takes back the tax.'"
 
   settled: {at: [{time: "now + end_after()", due: end}]}
-  closed: {end: completed, reopen: {invoice.credit_due: settled, invoice.release: settled, invoice.pay: settled, invoice.changed: settled}}
+  closed: {end: completed, reopen: {invoice.credit_due: settled, invoice.release: settled, invoice.pay: settled, invoice.changed: settled,
+                                    bank.debit_passed: settled, bank.returned: settled}}
 
 milestones:
   settled: {reached_in: [settled], counts: Invoices settled}

@@ -451,6 +451,8 @@ cases:
         data: {amount: 119 EUR, why: ""}
         then: {state: applied, fields: {rest: 0 EUR}, exceptions: [], calls: {answer_debit: {to: payment/D1, data: {is_taken: true}}}}
       - run: true
+      - {when: bank.returned, from: payment/D2, data: {debit: payment/D2, amount: 119 EUR, date: "2025-12-01"}, then: {calls: {pass_return: {to: invoice/INV1}}}}
+      - run: true
       - {when: bank.returned, data: {debit: payment/D2, amount: 119 EUR, date: "2025-12-01"}, then: {calls: {answer_debit: {data: {is_taken: false}}}}}
 
   - name: a payout that was booked on a person's word takes one payout of a later file
@@ -464,3 +466,12 @@ cases:
       - {when: payment.payouts_met, data: {payouts: [a]}, then: {calls: {confirm_payout: {to: payout/a, data: {is_booked: true}}}}}
       - {run: true, then: {state: paid_out}}
       - {when: payment.payouts_met, data: {payouts: [b, a]}, then: {calls: []}}
+
+  - name: so does a line that was booked by hand
+    steps:
+      - {when: payment.received, data: {invoices: [], text: Payout, settled_by: mollie}}
+      - {when: payment.payouts_met, data: {payouts: []}}
+      - run: true
+      - {decide: It is booked by hand, reason: by the clerk, then: {state: applied}}
+      - {when: payment.payouts_met, data: {payouts: [a]}, then: {calls: {confirm_payout: {data: {is_booked: true}}}}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}, then: {state: applied, exceptions: []}}

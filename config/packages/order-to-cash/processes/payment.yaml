@@ -196,7 +196,8 @@ effects:
   ask_for_credit: {send: {to: {entity: item}, event: invoice.credit_due}, failure: exception}
   move_disputed: {call: receivables.book_adjustment, failure: exception}
   offer_debit: {send: {to: {entity: item}, event: bank.debited}, failure: exception}
-  pass_debit: {send: {to: {entity: item}, event: bank.debited}, failure: exception}
+  pass_debit: {send: {to: {entity: item}, event: bank.debit_passed}, failure: exception}
+  pass_return: {send: {to: {entity: item}, event: bank.returned}, failure: exception}
   ask_return: {send: {to: {entity: item}, event: bank.returned}, failure: exception}
   answer_debit: {send: {to: {entity: item}, event: bank.debit_taken}, failure: exception}
   find_payouts: {call: payments.find_payouts, failure: exception}

@@ -34,4 +34,4 @@ cases:
       - decide: Book it as disputed
       - {run: true, then: {state: disputed, exceptions: []}}
       - {when: settlement.is_lost, data: {date: 2027-02-01}, then: {calls: {move_disputed: {reference: mollie-1-L, date: 2027-02-01, amount: -50 EUR}}}}
-      - {run: true, then: {state: listed, fields: {decided: [{reference: mollie-1-L, amount: -50 EUR, kind: lost chargeback}]}}}
+      - {run: true, then: {state: listed}}

@@ -20,7 +20,6 @@ fields:
   references: [text]
   payout: text
   lost_on: date
-  decided: [decided_booking]
   trouble: text
 
 messages:
@@ -58,9 +57,7 @@ states:
     hold:
       cause: "settlement_line.kind == 'chargeback' ? 'Chargeback in a settlement file' : 'Unknown line in a settlement file'"
       reason: >-
-        settlement_line.provider + ' has booked ' + settlement_line.amount + ' on ' + settlement_line.date + ' as '
-        + default(or_null(settlement_line.code), settlement_line.kind) + settlement_line.references.map(one, ', ' + one).join('')
-        + (has(settlement_line.trouble) ? '. The ERP has refused its booking: ' + without_step(settlement_line.trouble) : '')
+        describe_settled_line(settlement_line) + (has(settlement_line.trouble) ? '. The ERP has refused its booking: ' + without_step(settlement_line.trouble) : '')
       missing: "['its booking on the clearing account']"
       choices:
         It is a fee:

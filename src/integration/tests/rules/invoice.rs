@@ -334,6 +334,7 @@ impl Story for InvoiceStory {
         "effect recover",
         "effect answer_debit",
         "effect book_return",
+        "effect pass_return",
         "effect tell_listener",
         "effect tell_decision",
     ];

@@ -39,8 +39,7 @@ fn to_cents(money: Option<&Value>) -> i64 {
 impl Story for OrderStory {
     const PROCESS: &'static str = "order";
     // The release takes no refusal after a write as one. The cases of the process reach this.
-    const UNREACHED: &'static [&'static str] =
-        &["choice asking: It is removed from the ERP", "effect correct_address"];
+    const UNREACHED: &'static [&'static str] = &["choice asking: It is removed from the ERP"];
     const LENGTH: usize = 70;
     // The rules keep only a refusal there, whose hold is compared. The transitions also passed a question's reason through it.
     const UNCOMPARED: &'static [&'static str] = &["field trouble"];

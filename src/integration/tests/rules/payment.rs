@@ -217,6 +217,7 @@ impl Story for PaymentStory {
         "effect pass_debit",
         "effect answer_debit",
         "effect ask_return",
+        "effect pass_return",
         "state returning",
         "choice withdrawn: The bank has returned it",
         "state settling",

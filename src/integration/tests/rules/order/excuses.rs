@@ -27,7 +27,9 @@ pub(super) fn find(Difference { status, input, aspects }: &Difference) -> Option
         Some("only an order that is migrated leaves a refusal by itself because of a SKU")
     } else if input.contains("\"assumed\":true") && was("field report", "\"assumed\":true") {
         Some("an assumed payment keeps the amount that was first reported")
-    } else if find_aspect("field has_moved").is_some() || find_aspect("field sale").is_some_and(is_moved) {
+    } else if find_aspect("calls").is_some_and(|(.., today)| today.contains("correct_address"))
+        || find_aspect("field sale").is_some_and(is_moved)
+    {
         Some("an invoiced order takes a corrected address")
     } else {
         find_correction(aspects)

@@ -7,6 +7,19 @@ functions:
     is: >-
       ['name', 'date', 'ref', 'invoice_origin', 'payment_reference', 'journal_id', 'partner_id'] + (odoo_version() < 18 ? [] : ['origin_payment_id'])
 
+  odoo_item_fields:
+    returns: [text]
+    is: >-
+      ['move_id', 'move_type', 'parent_state', 'journal_id', 'account_id', 'account_type', 'partner_id', 'name', 'amount_currency', 'balance']
+      + ['currency_id', 'tax_ids', 'tax_line_id', 'group_tax_id', 'matched_debit_ids', 'matched_credit_ids', 'display_type', 'product_id']
+
+  # The records whose change may change what is stated of an entry. The last four say where its revenue belongs.
+  odoo_change_paths:
+    returns: [text]
+    is: >-
+      ['', 'line_ids.', 'line_ids.partner_id.', 'partner_id.', 'reversed_entry_id.',
+       'line_ids.product_id.product_tmpl_id.', 'line_ids.product_id.categ_id.', 'fiscal_position_id.account_ids.']
+
   # The term of a domain for products of which Odoo keeps stock.
   odoo_stocked:
     takes: {path: text}

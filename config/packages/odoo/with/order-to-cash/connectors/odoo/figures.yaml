@@ -165,13 +165,10 @@ operations:
         call: search
         with: {model: "'account.move'", domain: steps.wanted, fields: "['id']", limit: 5000}
         result: result.rows
-      # Computed fields, such as what is open of an item, set its time of change too. The other records say where its revenue belongs.
+      # Computed fields, such as what is open of an item, set its time of change too.
       changed:
         when: has(input.since)
-        result: >-
-          [['id', '<=', default(last(steps.ids).id, 0)]] + odoo_any(['', 'line_ids.', 'line_ids.partner_id.', 'partner_id.', 'reversed_entry_id.',
-          'line_ids.product_id.product_tmpl_id.', 'line_ids.product_id.categ_id.', 'fiscal_position_id.account_ids.']
-          .map(path, [path + 'write_date', '>=', odoo_time(timestamp(input.since))]))
+        result: "[['id', '<=', default(last(steps.ids).id, 0)]] + odoo_any(odoo_change_paths().map(path, [path + 'write_date', '>=', odoo_time(timestamp(input.since))]))"
       found:
         call: search
         with:
@@ -211,10 +208,7 @@ operations:
         with:
           model: "'account.move.line'"
           domain: "[['move_id', 'in', steps.moves.map(move, move.id)], ['account_id', '!=', false]]"
-          fields: >-
-            ['move_id', 'move_type', 'parent_state', 'journal_id', 'account_id', 'account_type', 'partner_id', 'name', 'amount_currency',
-             'balance', 'currency_id', 'tax_ids', 'tax_line_id', 'group_tax_id', 'matched_debit_ids', 'matched_credit_ids',
-             'display_type', 'product_id', 'create_uid', 'create_date', 'write_uid', 'write_date']
+          fields: "odoo_item_fields() + ['create_uid', 'create_date', 'write_uid', 'write_date']"
       taxes: {result: odoo_ledger_taxes(steps.books)}
       # With `each`, every record has the budget of a whole expression.
       items: {each: "default(steps.lines.rows, [])", result: "odoo_ledger_item(item, steps.books, steps.taxes)"}
