@@ -5,6 +5,7 @@ mod bank;
 mod chargebacks;
 mod clearing;
 mod deferrals;
+mod disputes;
 mod documents;
 mod group;
 mod links;

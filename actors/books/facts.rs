@@ -13,6 +13,9 @@ use syncline_model::value::SmolStr;
 use crate::labels::{CustomerKeys, EntryLabels};
 use crate::plan::{READ_FIGURES, TieOutPlan};
 
+/// The ending of the id under which the money of a lost chargeback leaves the account for disputes.
+pub(crate) const LOST: &str = "-L";
+
 /// All that one run has read.
 #[derive(Debug, Default)]
 pub struct TieOutFacts {

@@ -8,7 +8,7 @@ use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::facts::{
-    AccountKind, BookedDeferral, BookedEntry, BookedLine, BookedTax, DocumentLink, EntryKind,
+    AccountKind, BookedDeferral, BookedEntry, BookedLine, BookedTax, DocumentLink, EntryKind, LOST,
     MisplacedRevenue, OlderItem, ProviderLine, ProviderLineKind, RecordOrigin, ServicePeriod, StatedCredit,
     StatedGoods, StatedPayment, StatedSale, StatementLine, StockMove, TaxedAmount, Tender, TieOutFacts,
 };
@@ -212,12 +212,12 @@ impl TieOutFacts {
         // The money of a lost chargeback leaves the account for disputes again, and must then be refunded like any other.
         if let Some(time) = line.read_optional("lost_on", PageRecord::read_time)? {
             let name =
-                |ending: &str| RecordOrigin { id: format!("{id}-{ending}").into(), ..stated.origin.clone() };
+                |ending: &str| RecordOrigin { id: format!("{id}{ending}").into(), ..stated.origin.clone() };
             let (lost, back) = (ProviderLine { time, fee: None, ..stated.clone() }, -stated.amount.amount);
             self.provider_lines.extend([
-                ProviderLine { origin: name("L"), amount: lost.amount.with_amount(back), ..lost.clone() },
+                ProviderLine { origin: name(LOST), amount: lost.amount.with_amount(back), ..lost.clone() },
                 ProviderLine {
-                    origin: name("R"),
+                    origin: name("-R"),
                     kind: ProviderLineKind::Refund,
                     labels: line.to_labels(),
                     ..lost

@@ -146,7 +146,7 @@ impl Invoice {
         turn.call(&InvoiceCall::AnswerPayment(offer.payment, answer));
     }
 
-    /// Passes a return on to the newest transfer of its amount. The one that it resembled is returned already, as of two equal instalments.
+    /// Passes a return on to the newest transfer of its amount. The one that it resembled is returned already, or has found the invoice paid.
     pub(super) fn pass_return(&self, debit: BankDebit, turn: &mut Turn<'_>) -> Next<InvoiceStatus> {
         let fits = |one: &&BookedPayment| {
             one.channel == PaymentChannel::TRANSFER && one.amount == debit.amount && one.date <= debit.date

@@ -86,9 +86,7 @@ impl Payment {
         // The invoice may have an equal payment. One that has passed the debit here is not asked again.
         let prefix = given::invoice_prefix(turn)?;
         let is_first = self.applied.is_empty() && turn.sender().as_ref() == Some(&debit.debit);
-        if let Some(invoice) =
-            self.asked.iter().find(|id| is_first && self.rest.is_zero() && id.starts_with(&*prefix))
-        {
+        if let Some(invoice) = self.asked.iter().find(|id| is_first && id.starts_with(&*prefix)) {
             turn.call(&PaymentCall::PassReturn(invoice.clone(), debit));
             return Ok(Next::Stay);
         }

@@ -10,11 +10,12 @@ use syncline_model::value::SmolStr;
 
 use super::MonthInputs;
 use super::chargebacks::ChargebackEntries;
+use super::disputes::list_doubled;
 use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind, RowPost};
 use super::links::EntryLinks;
 use super::matching::StatedMoney;
 use super::money::{MoneyAccount, list_booked};
-use super::providers::{list_doubled, list_names, list_stated};
+use super::providers::{list_names, list_stated};
 use super::sheet::TieOutSheet;
 use crate::facts::{AccountKind, BookedEntry, ProviderLine, ProviderLineKind};
 use crate::month::BookMonth;

@@ -6,14 +6,13 @@ use rust_decimal::Decimal;
 use syncline_model::value::SmolStr;
 
 use super::MonthInputs;
-use super::group::{RecordGroup, RecordKey, RowKind};
+use super::group::{RecordKey, RowKind};
 use super::links::EntryLinks;
 use super::matching::StatedMoney;
 use super::money::list_payments;
 use crate::facts::{ProviderLine, ProviderLineKind, Tender};
 use crate::month::count_days;
 use crate::plan::SystemPart;
-use crate::report::{FindingCause, FindingSubject};
 
 /// The shops' payments that no line of a provider has taken yet.
 struct ShopPayments<'l, 'f> {
@@ -50,7 +49,7 @@ fn get_provider<'f>(links: &EntryLinks<'f>, one: &StatedMoney) -> &'f str {
 }
 
 /// Returns true unless the shop names another provider than the line's.
-fn is_of_provider(links: &EntryLinks<'_>, one: &StatedMoney, line: &ProviderLine) -> bool {
+pub(super) fn is_of_provider(links: &EntryLinks<'_>, one: &StatedMoney, line: &ProviderLine) -> bool {
     if line.filed_by.is_empty() {
         let own = &links.inputs.plan.systems[line.origin.system].kind;
         return ["", own].contains(&get_provider(links, one));
@@ -156,38 +155,4 @@ pub(super) fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
         payments.left.into_iter().filter_map(|one| one.filter(is_left)).collect();
     stated.splice(..0, all);
     stated
-}
-
-/// Returns a group for each refund that only a shop states, and that has the amount of a chargeback which is still disputed. Its money has
-/// then left the clearing account twice.
-pub(super) fn list_doubled(links: &EntryLinks<'_>, stated: &[StatedMoney]) -> Vec<RecordGroup> {
-    let lines = &links.inputs.facts.provider_lines;
-    let disputed = || lines.iter().enumerate().filter(|(_, line)| line.kind == ProviderLineKind::Disputed);
-    let mut open: Vec<_> = disputed().filter(|(_, line)| line.amount.amount.is_sign_negative()).collect();
-    for (_, back) in disputed().filter(|(_, line)| line.amount.amount.is_sign_positive()) {
-        let is_ended =
-            |line: &ProviderLine| line.filed_by == back.filed_by && line.amount.amount == -back.amount.amount;
-        if let Some(place) = open.iter().position(|(_, line)| is_ended(line)) {
-            open.remove(place);
-        }
-    }
-    let build = |(place, line): (usize, &ProviderLine)| {
-        let refund = stated.iter().find(|one| {
-            matches!(one.record, RecordKey::Payment(..))
-                && one.amount == line.amount
-                && one.time.day >= line.time.day
-                && is_of_provider(links, one, line)
-        })?;
-        let mut group = RecordGroup {
-            records: vec![RecordKey::Provider(place), refund.record],
-            flaw: Some(FindingCause::OtherAccount),
-            misapplied: line.amount.amount,
-            misplacement: Some("have both left the clearing account".to_owned()),
-            hint: Some("If the chargeback is lost, say so on the page of its line."),
-            ..RecordGroup::new(FindingSubject::Payment, RowKind::Charges)
-        };
-        group.book(RowKind::Charges, refund.time.day, Decimal::ZERO, line.amount.currency());
-        Some(group)
-    };
-    open.into_iter().filter_map(build).collect()
 }

@@ -116,6 +116,15 @@ fn a_lost_chargeback_of_a_file_needs_its_refund() {
     ]);
     assert_eq!(list_summaries(&company), [""; 0]);
 
+    let mut won = company.clone();
+    let reversal = json!({"id": "e", "date": "2026-12-05", "amount": euros(11_900), "lost_on": null});
+    won.settled.push(with(company.settled.last().expect("the line").clone(), &reversal));
+    won.entries.push(hold("e", "2026-12-05", -11_900));
+    assert_eq!(
+        list_summaries(&won),
+        ["Chargeback chb_1 is booked as lost, but the provider has reversed it."]
+    );
+
     company.settled.last_mut().expect("the line")["lost_on"] = Json::Null;
     company.entries.retain(|entry| entry["id"] != "d-L");
     assert_eq!(

@@ -53,7 +53,7 @@ functions:
         booked_before_restore: "'the ERP has ' + about + ' from before the restore. Choose as it is booked there, or say that it is booked by hand'"
         unapplied: "'it was unapplied'"
         reopened: "'it was reopened'"
-        not_returned: "'That payment is not taken back: it has another amount, was returned already, or is not wholly a payment of invoices'"
+        not_returned: "'That payment is not taken back: it has another amount, was returned already, or is not wholly applied to invoices. Apply it first, or book both by hand'"
     is: sentences[trouble]
 
   # The cause under which an unapplied payment waits. An invoice answers with only a sentence, since earlier payments would refuse more.

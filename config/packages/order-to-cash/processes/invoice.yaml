@@ -86,7 +86,7 @@ messages:
   invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
   invoice.release: {is: event, data: {amount: money, returned?: bank_debit}}
   bank.debited: {is: event, data: bank_debit, out_of_turn: ignore}
-  # From one of its payments: a debit that resembles it, and a return of an amount that it has lost already.
+  # From one of its payments: a debit that resembles it, and a return of money that is not on this invoice.
   bank.debit_passed: {is: event, data: bank_debit}
   bank.returned: {is: event, data: bank_debit}
   # An amount; or all of a payment but what the invoice `keeps`; or else what is open. `refunded`: the money has gone back already.

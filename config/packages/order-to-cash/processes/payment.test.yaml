@@ -475,3 +475,11 @@ cases:
       - {decide: It is booked by hand, reason: by the clerk, then: {state: applied}}
       - {when: payment.payouts_met, data: {payouts: [a]}, then: {calls: {confirm_payout: {data: {is_booked: true}}}}}
       - {when: confirm_payout.ok, result: {verdict: ignored}, then: {state: applied, exceptions: []}}
+
+  - name: a return of a payment that has found its invoice paid goes to the payment that the invoice has
+    steps:
+      - when: payment.received
+      - when: find_invoices.ok
+      - {when: invoice.taken, data: {amount: 0 EUR}}
+      - {run: true, then: {state: unapplied}}
+      - {when: bank.returned, from: payment/D1, data: {debit: payment/D1, amount: 119 EUR, date: "2025-11-24"}, then: {calls: {pass_return: {to: invoice/INV1}}}}
