@@ -52,7 +52,9 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
             "Only the shop vouches for {count} of the month's charges and refunds, because neither their provider nor a settlement file has them. Their fees, payouts and balance are not compared."
         ))),
     }
-    list_doubled(links, &stated).into_iter().for_each(|group| sheet.add(group));
+    for group in list_doubled(links, &stated) {
+        sheet.add(group);
+    }
     let mut booked = list_booked(links, kind);
     let mut chargebacks = ChargebackEntries::take_from(links, &mut booked);
     let account = MoneyAccount { links, kind, stated, booked };
