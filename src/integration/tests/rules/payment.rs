@@ -216,10 +216,7 @@ impl Story for PaymentStory {
         "effect offer_debit",
         "effect pass_debit",
         "effect answer_debit",
-        "effect ask_return",
         "effect pass_return",
-        "state returning",
-        "choice withdrawn: The bank has returned it",
         "state settling",
         "effect meet",
         "state meeting",
@@ -321,6 +318,9 @@ impl Story for PaymentStory {
     }
 
     fn excuse(difference: &Difference) -> Option<&'static str> {
+        if difference.input.starts_with("choice The bank has returned it") {
+            return Some("a returned transfer can be booked");
+        }
         (difference.status == "booking_on_account" && difference.input.starts_with("book_on_account.failed"))
             .then_some("a refused booking on account leads back to the question")
     }
