@@ -420,6 +420,20 @@ tests:
               summary: The system behind erp does not respond, and calls wait for it
               runbook: docs/operating/runbooks.md#synclinesystemnotresponding
 
+  - name: a refused key raises a ticket
+    interval: 1m
+    input_series:
+      - {series: 'syncline_connector_key_refused{connector="erp"}', values: '0x4 1x5'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: SynclineKeyRefused, exp_alerts: []}
+      - eval_time: 7m
+        alertname: SynclineKeyRefused
+        exp_alerts:
+          - exp_labels: {severity: ticket, connector: erp}
+            exp_annotations:
+              summary: The system behind erp refuses our key, and calls wait for a new one
+              runbook: docs/operating/runbooks.md#synclinekeyrefused
+
   - name: a system that throttles often raises a ticket; one that does so rarely does not
     interval: 1m
     input_series:

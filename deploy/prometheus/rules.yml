@@ -228,6 +228,13 @@ groups:
         annotations:
           summary: The system behind {{ $labels.connector }} does not respond, and calls wait for it
           runbook: docs/operating/runbooks.md#synclinesystemnotresponding
+      - alert: SynclineKeyRefused
+        expr: max by (connector) (syncline_connector_key_refused) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: The system behind {{ $labels.connector }} refuses our key, and calls wait for a new one
+          runbook: docs/operating/runbooks.md#synclinekeyrefused
       - alert: SynclineConnectorThrottled
         expr: >-
           sum by (connector) (rate(syncline_effect_attempts_total{outcome="throttled"}[15m]))

@@ -34,7 +34,7 @@ pub struct ConnectorInfo {
     /// The time at which it resumes by itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused_until: Option<String>,
-    /// The state of its circuit breaker: `closed`, `open` or `trying`.
+    /// The state of its circuit breaker: `closed`, `open` or `trying`; `refused` while the system refuses the key.
     pub breaker: String,
     /// Calls in flight from this node.
     pub in_flight: usize,
@@ -59,6 +59,81 @@ pub struct ConnectorInfo {
     /// Its daily budget of calls, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub daily: Option<DailyBudgetInfo>,
+}
+
+impl ConnectorInfo {
+    /// Returns true if its system refuses the key.
+    pub fn is_key_refused(&self) -> bool {
+        self.breaker == "refused"
+    }
+}
+
+/// A connector, with the warnings about its system.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SystemStatus {
+    /// The state of the connector.
+    #[serde(flatten)]
+    pub connector: ConnectorInfo,
+    /// Set while the system refuses the key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_refusal: Option<KeyRefusalInfo>,
+    /// Set from 90 days before the end of an API that the connector calls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub api_end: Option<ApiEndInfo>,
+}
+
+impl From<ConnectorInfo> for SystemStatus {
+    fn from(connector: ConnectorInfo) -> Self {
+        Self { connector, key_refusal: None, api_end: None }
+    }
+}
+
+/// A system's refusal of a connector's key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyRefusalInfo {
+    /// The time of the first refusal.
+    pub since: String,
+    /// The refusal, such as `answered 403`.
+    pub answer: String,
+    /// The references of the connector's secrets, such as `env:SHOP_KEY`.
+    pub secrets: Vec<String>,
+    /// The nodes whose calls are refused.
+    pub nodes: Vec<String>,
+}
+
+impl KeyRefusalInfo {
+    /// Says what to do.
+    pub fn describe_fix(&self) -> String {
+        let place = if self.secrets.is_empty() {
+            "the connector's `auth`".to_owned()
+        } else {
+            self.secrets.join(", ")
+        };
+        format!(
+            "Check the key's rights, or put a new key into {place}. In `.env` or a file, it works without a restart."
+        )
+    }
+}
+
+/// The end of an API, or of a part of it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ApiEndInfo {
+    /// A sentence about it.
+    pub warning: String,
+    /// The time of the end; none if the system has only deprecated a call.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at: Option<String>,
+    /// The time at which an answer first announced it; none if the connector's `api_version` states it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub announced_at: Option<String>,
+    /// The system's page about it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub link: Option<String>,
+}
+
+impl ApiEndInfo {
+    /// Says what to do.
+    pub const FIX: &str = "Move the connector to a newer version of the API. For a package, install a newer Syncline and run `syncline update`.";
 }
 
 /// The daily budget of a connector, over all nodes.

@@ -70,6 +70,8 @@ pub use cluster::SpoolInfo;
 pub use cluster::{
     AcceptLossRequest, ActiveOverride, ClusterInfo, HolderInfo, MemberInfo, OverrideRequest, SuspectShard,
 };
+#[doc(hidden)]
+pub use connector::{ApiEndInfo, KeyRefusalInfo, SystemStatus};
 pub use connector::{ConnectorInfo, DailyBudgetInfo, PauseRequest, ResumeRequest, SignInPage, SignInStatus};
 pub use contracts::Contracts;
 pub use deployment::{AppliedIntegration, DeployRequest, PackedFiles, RunningIntegration};

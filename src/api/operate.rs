@@ -143,6 +143,11 @@ pub trait Operate:
     async fn reconciliation(&self, run: &str) -> Result<Reconciliation, Refusal>;
     /// Lists all connectors.
     async fn connectors(&self) -> Result<Page<ConnectorInfo>, Refusal>;
+    /// Lists all connectors, with the warnings about their systems.
+    #[doc(hidden)]
+    async fn list_systems(&self) -> Result<Page<crate::SystemStatus>, Refusal> {
+        Ok(Page { items: self.connectors().await?.items.into_iter().map(Into::into).collect(), next: None })
+    }
     /// Pauses a connector. Meanwhile its calls queue in the store.
     async fn pause(
         &self,

@@ -32,6 +32,8 @@ impl ConnectorInfo {
             (if until.is_some() { "is paused until " } else { "is paused" }, until)
         } else if self.sign_in.as_ref().is_some_and(SignInStatus::needs_person) {
             ("needs somebody to sign in", None)
+        } else if self.is_key_refused() {
+            ("refuses our key", None)
         } else if let Some(until) = self.throttled_until.as_deref() {
             ("has asked for a break until ", Some(until))
         } else if self.breaker != "closed" {

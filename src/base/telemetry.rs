@@ -24,6 +24,8 @@ pub mod zero;
 
 pub use archive::{count_archive_failures, count_archived};
 pub use catalog::find_labels;
+#[doc(hidden)]
+pub use count::record_key_refusal;
 pub use count::{
     count_actor_panic, count_batch, count_drift, count_fenced, count_forwarded, count_ingress_event,
     count_intake, count_journaled, count_limit_reached, count_milestone, count_outdated,

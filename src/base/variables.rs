@@ -4,9 +4,33 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::sync::{PoisonError, RwLock};
+use std::path::PathBuf;
+use std::sync::{OnceLock, PoisonError, RwLock};
 
 static FROM_FILES: RwLock<BTreeMap<String, String>> = RwLock::new(BTreeMap::new());
+
+/// The files that may have variables, and the function that reads them again.
+static FILES: OnceLock<(Vec<PathBuf>, fn())> = OnceLock::new();
+
+/// Names the files that may have variables, so that secrets in them are renewed. `reload` reads them and sets their variables.
+#[doc(hidden)]
+pub fn register_files(files: Vec<PathBuf>, reload: fn()) {
+    FILES.get_or_init(|| (files, reload));
+}
+
+/// Returns the files that can change a variable.
+pub(crate) fn list_files_of(name: &str) -> &'static [PathBuf] {
+    FILES.get().filter(|_| std::env::var_os(name).is_none()).map_or(&[], |(files, _)| files)
+}
+
+/// Reads the variables again if one of `changed` may have some.
+pub(crate) fn reload_if_among(changed: &[PathBuf]) {
+    if let Some((files, reload)) = FILES.get()
+        && changed.iter().any(|file| files.contains(file))
+    {
+        reload();
+    }
+}
 
 /// Replaces the variables that come from files.
 pub fn set_file_variables(variables: BTreeMap<String, String>) {

@@ -578,8 +578,7 @@ impl ConnectorsCommand {
             Self::Verify(args) => return Box::pin(verify::verify(args, out)).await,
             Self::Report(args) => return args.run(out).await,
             Self::List { to } => {
-                let page: Page<api::ConnectorInfo> =
-                    Client::new(&to)?.get(&["v1", "connectors"], &[]).await?;
+                let page: Page<api::SystemStatus> = Client::new(&to)?.get(&["v1", "connectors"], &[]).await?;
                 return out.print_value(&page, |page| show::render_connectors(&page.items, out));
             }
             Self::Pause { name, reason, until, to } => (name, "pause", PauseRequest { reason, until }, to),
@@ -591,7 +590,9 @@ impl ConnectorsCommand {
             let how = format!("syncline approvals approve {approval}");
             super::output::note(format!("nothing has happened yet; a second person must approve it: {how}"));
         }
-        out.print_value(&connector, |connector| show::render_connectors(std::slice::from_ref(connector), out))
+        out.print_value(&api::SystemStatus::from(connector), |connector| {
+            show::render_connectors(std::slice::from_ref(connector), out)
+        })
     }
 }
 

@@ -4,14 +4,14 @@
 
 mod parse;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::SystemTime;
 
 use clap::ArgMatches;
 use syncline_base::config::{Settings, environment};
-use syncline_base::variables::set_file_variables;
+use syncline_base::variables::{register_files, set_file_variables};
 use syncline_formats::content::decode_text;
 
 use super::output::note;
@@ -48,6 +48,7 @@ pub(super) fn load_for_command(matches: &ArgMatches, default_folder: PathBuf) {
     let mut files = EnvFiles::default();
     if let Some(folder) = settings.as_deref().and_then(Path::parent) {
         files.add_folder(folder);
+        set_file_variables(files.variables.clone());
     }
     let folder = if has_settings {
         let set: Vec<String> =
@@ -60,10 +61,12 @@ pub(super) fn load_for_command(matches: &ArgMatches, default_folder: PathBuf) {
             .unwrap_or(default_folder)
     };
     files.add_folder(&folder);
+    set_file_variables(files.variables);
+    register_files(files.folders.iter().map(|folder| folder.join(".env")).collect(), reload);
     FOLDERS.get_or_init(|| files.folders);
 }
 
-/// Reads the files again, for a node that starts with another integration. The settings stay as they were loaded.
+/// Reads the files again, for a new secret or another integration. The settings stay as they were loaded.
 pub(super) fn reload() {
     let mut files = EnvFiles::default();
     for folder in FOLDERS.get().into_iter().flatten() {
@@ -100,19 +103,28 @@ impl EnvFiles {
         for (name, value) in read_file(&path) {
             self.variables.entry(name).or_insert(value);
         }
-        set_file_variables(self.variables.clone());
+    }
+}
+
+/// Prints a warning, unless an earlier reading has printed it.
+fn warn_once(warning: String) {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let mut printed = PRINTED.lock().unwrap_or_else(PoisonError::into_inner);
+    if !printed.contains(&warning) {
+        note(&warning);
+        printed.insert(warning);
     }
 }
 
 /// Returns the variables that have a value; of two, the later one.
 fn read_file(path: &Path) -> BTreeMap<String, String> {
     let bytes = std::fs::read(path).unwrap_or_else(|error| {
-        note(format_args!("warning: {} is ignored: {error}", path.display()));
+        warn_once(format!("warning: {} is ignored: {error}", path.display()));
         Vec::new()
     });
     let mut variables = BTreeMap::new();
     for (number, line) in parse::parse_lines(&decode_text(&bytes)) {
-        let warn = |why: &str| note(format_args!("warning: {}:{number} is ignored: {why}", path.display()));
+        let warn = |why: &str| warn_once(format!("warning: {}:{number} is ignored: {why}", path.display()));
         match line {
             Ok((name, value)) if value.is_empty() || std::env::var_os(&name).is_some() => {}
             Ok((name, _)) if ENVIRONMENT_ONLY.contains(&name.as_str()) => {

@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use serde_json::json;
 use syncline_actors::document::{Problem, Problems, Severity};
+use syncline_api::ApiEndInfo;
+use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_integration::LoadOutcome;
 
 use super::faults::find_faults;
@@ -22,7 +24,7 @@ pub(super) struct Args {
     /// The integration: the directory that has `processes/`, `sources/`, `connectors/` and `schemas/`.
     #[arg(default_value_os_t = config_dir())]
     directory: PathBuf,
-    /// Treat warnings as errors.
+    /// Treat warnings as errors, except those about the end of an API.
     #[arg(long)]
     deny_warnings: bool,
 }
@@ -33,8 +35,10 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     let mut checked = check(read);
     check_environments(&mut checked, &args.directory.to_string_lossy());
     drop(progress);
+    // The calendar alone must not fail a build, so these warnings are not counted.
+    let (errors, warnings) = count(&checked.problems);
+    checked.problems.extend(find_api_ends(&checked));
     let problems = &checked.problems;
-    let (errors, warnings) = count(problems);
     let of_copies = describe_copied_faults(&checked);
     let of_processes = checked.integration.as_ref().map(render_hints).unwrap_or_default();
     if out.is_json() {
@@ -60,6 +64,17 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     }
     let fails = errors > 0 || (args.deny_warnings && warnings > 0);
     if fails { Err(CliError::Reported) } else { Ok(()) }
+}
+
+/// Returns a warning for each connector whose version of an API ends soon, or has ended.
+fn find_api_ends(checked: &LoadOutcome) -> Vec<Problem> {
+    let connectors = checked.integration.iter().flat_map(|integration| integration.connectors.values());
+    let warnings = connectors.filter_map(|connector| {
+        let version = connector.api_version.as_ref()?;
+        let warning = version.describe_end(&connector.title, SystemClock.now())?;
+        Some(Problem::warning(version.place.clone(), "api_version.ends", warning).fix(ApiEndInfo::FIX))
+    });
+    warnings.collect()
 }
 
 /// Returns a paragraph on the webhook sources that lack the key `intake`. It is no warning, so that files without the key pass

@@ -6,10 +6,10 @@ use std::fmt::Write as _;
 use serde_json::value::RawValue;
 use syncline_actors::time::Timestamp;
 use syncline_api::{
-    BacklogInfo, BatchReport, ClusterInfo, ConnectorInfo, DecisionChoice, DecisionForm, DriftReport,
-    EntityInfo, ExceptionInfo, HolderInfo, InputOption, MemberInfo, MessageOutcome, Page, PendingEffectInfo,
-    ProcessInfo, Reconciliation, RecordList, SearchResults, SignInStatus, SloInfo, SourceBalance,
-    SourceDetails, TimelineEntry,
+    ApiEndInfo, BacklogInfo, BatchReport, ClusterInfo, ConnectorInfo, DecisionChoice, DecisionForm,
+    DriftReport, EntityInfo, ExceptionInfo, HolderInfo, InputOption, MemberInfo, MessageOutcome, Page,
+    PendingEffectInfo, ProcessInfo, Reconciliation, RecordList, SearchResults, SignInStatus, SloInfo,
+    SourceBalance, SourceDetails, SystemStatus, TimelineEntry,
 };
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_model::money::MoneyAmount;
@@ -516,11 +516,27 @@ fn describe_drift(run: &Reconciliation, one: &DriftEntry<'_>) -> String {
     text
 }
 
-/// Renders a list of connectors.
-pub(super) fn render_connectors(connectors: &[ConnectorInfo], out: Printer) -> String {
+/// Renders a list of connectors, and the warnings about their systems.
+pub(super) fn render_connectors(systems: &[SystemStatus], out: Printer) -> String {
+    let connectors: Vec<_> = systems.iter().map(|system| &system.connector).collect();
+    let mut text = render_connector_tables(&connectors, out);
+    for SystemStatus { connector, key_refusal, api_end, .. } in systems.iter().filter(|_| !out.is_csv()) {
+        let of_key = key_refusal.iter().map(|refusal| {
+            format!("{} refuses our key ({}). {}", connector.title, refusal.answer, refusal.describe_fix())
+        });
+        for warning in of_key.chain(api_end.iter().map(|end| format!("{}. {}", end.warning, ApiEndInfo::FIX)))
+        {
+            text = format!("{}\n\n{}", text.trim_end(), super::output::wrap(&warning, 0));
+        }
+    }
+    text
+}
+
+fn render_connector_tables(connectors: &[&ConnectorInfo], out: Printer) -> String {
     let rows = connectors.iter().map(|connector| {
         let state = match connector.breaker.as_str() {
             _ if connector.paused => "paused".to_owned(),
+            "refused" => "not working".to_owned(),
             _ if connector.sign_in.as_ref().is_some_and(SignInStatus::needs_person) => "sign in".to_owned(),
             _ if connector.throttled_until.is_some() => "throttled".to_owned(),
             "closed" if connector.daily.as_ref().is_some_and(|daily| daily.left == 0) => {

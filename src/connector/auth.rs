@@ -8,12 +8,15 @@ pub mod login;
 pub(crate) mod oauth1;
 pub mod renewal;
 pub(crate) mod seal;
+#[doc(hidden)]
+pub mod secrets;
 pub(crate) mod session;
 pub mod token;
 pub(crate) mod web_identity;
 
 use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -34,6 +37,7 @@ use digest::DigestChallenge;
 use login::Login;
 use oauth1::OauthSigner;
 use seal::random;
+use secrets::FoundSetting;
 use session::{SessionError, SessionRequest, SessionRule, Sessions};
 use token::{TOKEN_ANSWER_MAX, TokenAnswer, TokenClient};
 use web_identity::{RoleClient, RoleSession, is_session_refused};
@@ -95,6 +99,8 @@ pub(crate) struct CallExtras {
     pub(crate) identity: Option<Arc<ClientIdentity>>,
     /// The credentials for a protocol other than HTTP, unless they are a token that is fetched.
     pub(crate) login: Login,
+    /// The settings from the environment and from files.
+    pub(crate) found: Vec<FoundSetting>,
 }
 
 impl CallExtras {
@@ -166,6 +172,9 @@ pub struct ConnectorCredentials {
     connections: ConnectionStore,
     /// Locked while a token is fetched, so that all others who need one wait for the same answer.
     cache: tokio::sync::Mutex<TokenCache>,
+    /// The last two tokens, which answers may repeat.
+    recent_tokens: parking_lot::Mutex<[Option<SecretString>; 2]>,
+    replacements: AtomicU64,
 }
 
 impl fmt::Debug for ConnectorCredentials {
@@ -225,7 +234,18 @@ impl ConnectorCredentials {
     ) -> Self {
         let (scheme, extras, cache) =
             (Renewable::new(scheme), Renewable::new(extras), tokio::sync::Mutex::default());
-        Self { connector, scheme, extras, timeout, allow_private, sessions: None, connections, cache }
+        Self {
+            connector,
+            scheme,
+            extras,
+            timeout,
+            allow_private,
+            sessions: None,
+            connections,
+            cache,
+            recent_tokens: parking_lot::Mutex::default(),
+            replacements: AtomicU64::new(0),
+        }
     }
 
     /// Returns the name of the connector.
@@ -256,10 +276,19 @@ impl ConnectorCredentials {
         }
     }
 
-    /// Uses other credentials from the next call on.
+    /// Uses other credentials from the next call on, unless they are the same.
     pub(crate) fn replace(&self, scheme: AuthScheme, extras: CallExtras) {
-        self.scheme.replace(scheme);
-        self.extras.replace(extras);
+        if extras.found != self.extras.get().found {
+            self.scheme.replace(scheme);
+            self.extras.replace(extras);
+            self.replacements.fetch_add(1, Ordering::Release);
+        }
+    }
+
+    /// Returns how often the credentials were replaced.
+    #[doc(hidden)]
+    pub fn count_replacements(&self) -> u64 {
+        self.replacements.load(Ordering::Acquire)
     }
 
     /// Adds sessions at `base` if the contract requires them.
@@ -504,6 +533,10 @@ impl ConnectorCredentials {
             }
             _ => return Err("the scheme has none".to_owned()),
         };
+        {
+            let mut recent = self.recent_tokens.lock();
+            *recent = [Some(token.clone()), recent[0].take()];
+        }
         let prefix = if scheme.token_header().is_some() { "" } else { "Bearer " };
         let header = to_sensitive_header(&format!("{prefix}{}", token.expose_secret()));
         let header = header.ok_or("the token cannot be sent in a header")?;

@@ -103,6 +103,12 @@ impl SignedCall {
         &self.operation
     }
 
+    /// Returns the same name, to be kept.
+    #[doc(hidden)]
+    pub fn share_operation(&self) -> Arc<str> {
+        self.operation.clone()
+    }
+
     /// Returns the timeout for the whole call.
     pub fn timeout(&self) -> Duration {
         self.timeout

@@ -39,6 +39,7 @@ pub use syncline_model::people::Owner;
 use syncline_model::time::retry::RetryPolicy;
 use syncline_model::value::Value;
 
+use crate::api_end::ApiVersion;
 pub use crate::auth::CredentialStyle;
 pub use crate::auth::jwt::JwtAlgorithm;
 pub use crate::auth::oauth1::OauthHash;
@@ -71,6 +72,9 @@ pub const UNCLEAR_MAX: Duration = Duration::from_mins(2);
 /// Default maximum of concurrent calls.
 pub const CONCURRENCY_DEFAULT: u32 = 4;
 
+/// The circuit breaker of a connector whose file has none. Its pause is short, since its author may not expect one.
+const BREAKER_DEFAULT: BreakerRule = BreakerRule { failures: 10, open_for: Duration::from_secs(5) };
+
 /// Default maximum of bytes read of an answer.
 pub const RESPONSE_MAX_DEFAULT: usize = 1024 * 1024;
 
@@ -90,6 +94,9 @@ pub struct ConnectorDef {
     pub watch: Option<WatchMode>,
     /// The base URL.
     pub base_url: Setting,
+    /// The version of the API to which it is pinned, if the end of that is known.
+    #[doc(hidden)]
+    pub api_version: Option<ApiVersion>,
     /// The protocols among which the base URL chooses. It may be known only where the node runs.
     pub protocols: ProtocolList,
     /// The authentication of calls.

@@ -2,6 +2,8 @@
 //!
 //! When a call is made, and how often, is the matter of `syncline-outbox`.
 
+#[doc(hidden)]
+pub mod api_end;
 pub mod auth;
 pub mod batch;
 pub mod classify;
@@ -10,6 +12,8 @@ pub mod contract;
 #[doc(hidden)]
 pub mod fuzz;
 pub mod http;
+#[doc(hidden)]
+pub mod key_sign;
 pub mod protocol;
 pub mod queue;
 pub mod registry;

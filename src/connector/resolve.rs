@@ -12,6 +12,7 @@ use crate::auth::jwt::AssertionSigner;
 use crate::auth::login::{Login, SshCredentials};
 use crate::auth::oauth1::OauthSigner;
 use crate::auth::seal::SealingKeys;
+use crate::auth::secrets::FoundSetting;
 use crate::auth::token::{ClientProof, TokenClient};
 use crate::auth::web_identity::{RoleClient, locate_sts};
 use crate::auth::{AuthScheme, CallExtras, to_sensitive_header};
@@ -55,7 +56,8 @@ pub(crate) fn resolve(
     connector: &ConnectorDef,
     lookup: &dyn Fn(&str) -> Option<String>,
 ) -> Result<ResolvedSettings, Vec<String>> {
-    let mut resolution = Resolution { connector, lookup, login: Login::None, problems: Vec::new() };
+    let mut resolution =
+        Resolution { connector, lookup, login: Login::None, found: Vec::new(), problems: Vec::new() };
     let base = resolution.resolve_base();
     let scheme = resolution.resolve_scheme(&connector.auth, base.as_deref());
     let extras = resolution.resolve_extras();
@@ -70,7 +72,8 @@ pub(crate) fn resolve_address(
     connector: &ConnectorDef,
     lookup: &dyn Fn(&str) -> Option<String>,
 ) -> Result<String, Vec<String>> {
-    let mut resolution = Resolution { connector, lookup, login: Login::None, problems: Vec::new() };
+    let mut resolution =
+        Resolution { connector, lookup, login: Login::None, found: Vec::new(), problems: Vec::new() };
     resolution.resolve_base().ok_or(resolution.problems)
 }
 
@@ -84,6 +87,7 @@ struct Resolution<'a> {
     lookup: &'a dyn Fn(&str) -> Option<String>,
     /// The credentials that were found, as a protocol other than HTTP takes them.
     login: Login,
+    found: Vec<FoundSetting>,
     problems: Vec<String>,
 }
 
@@ -101,7 +105,13 @@ impl Resolution<'_> {
         if found.is_none() {
             self.add_problem(&format!("{what} refers to {reference}, which is not set: set it"));
         }
-        found.map(Into::into)
+        let value = SecretString::from(found?);
+        self.found.push(FoundSetting {
+            name: what.to_owned(),
+            reference: reference.clone(),
+            value: value.clone(),
+        });
+        Some(value)
     }
 
     fn resolve_base(&mut self) -> Option<String> {
@@ -285,7 +295,15 @@ impl Resolution<'_> {
             }
         }
         self.problems.dedup();
-        CallExtras { headers, operations, query, body, identity: identity.map(Arc::new), login }
+        CallExtras {
+            headers,
+            operations,
+            query,
+            body,
+            identity: identity.map(Arc::new),
+            login,
+            found: std::mem::take(&mut self.found),
+        }
     }
 
     fn look_up_all(&mut self, what: &str, settings: &[(String, Setting)]) -> Vec<(String, SecretString)> {

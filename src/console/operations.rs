@@ -306,9 +306,9 @@ async fn list_connectors(
     _: ViewerAccess,
     backend: Backend,
     params: QueryParams,
-) -> ApiResult<Page<ConnectorInfo>> {
+) -> ApiResult<Page<syncline_api::SystemStatus>> {
     params.finish("none")?;
-    answer(backend.operate.connectors().await)
+    answer(backend.operate.list_systems().await)
 }
 
 async fn pause(

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use syncline_actors::id::ShardId;
 use syncline_actors::time::Timestamp;
-use syncline_base::telemetry::{ConnectorGauges, GaugeSnapshot};
+use syncline_base::telemetry::{ConnectorGauges, GaugeSnapshot, record_key_refusal};
 use syncline_outbox::{BreakerState, ConnectorStatus};
 use syncline_routing::inbox::{self, ExceptionTotals};
 use syncline_tasks::{polls, queues};
@@ -143,6 +143,13 @@ impl OperationsService {
             let labels = (kind.to_string(), class.word().to_owned());
             exceptions.insert(labels.clone(), count);
             exception_ages.insert(labels, now.since(oldest));
+        }
+        let overrides = self.overrides.current();
+        for connector in self.dispatcher.list_contracts() {
+            record_key_refusal(
+                &connector.name,
+                overrides.systems.find_key_refusal(&connector.name, now).is_some(),
+            );
         }
         let (is_deletion_paused, damage) = self.maintenance.gauges();
         let started_at = self.gauges.started_at;

@@ -502,6 +502,11 @@ impl api::Operate for OperationsService {
         Ok(Page { items, next: None })
     }
 
+    async fn list_systems(&self) -> Result<Page<api::SystemStatus>, Refusal> {
+        let connectors = self.connectors().await?.items;
+        Ok(Page { items: connectors.into_iter().map(|one| self.add_warnings(one)).collect(), next: None })
+    }
+
     async fn begin_sign_in(&self, who: &Principal, connector: &str) -> Result<api::SignInPage, Refusal> {
         self.rights.check(who, ActionKind::Connect, connector)?;
         self.make_sign_in_page(who, connector)

@@ -1,4 +1,4 @@
-//! Lists a record's counterparts in other systems: system, number, value, state and link.
+//! Describes other systems: the warnings about them, and a record's counterparts in them with number, value, state and link.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,8 +8,10 @@ use syncline_actors::money::MoneyAmount;
 use syncline_actors::process::{EffectDef, Process};
 use syncline_actors::subscription::IDS;
 use syncline_actors::value::Value;
-use syncline_api::SystemRecord;
+use syncline_api::{ConnectorInfo, SystemRecord, SystemStatus};
 use syncline_connector::contract::{ConnectorDef, RecordLink};
+
+use super::OperationsService;
 
 /// Members of a result with the number by which people know a record, the best first.
 const NUMBERS: [&str; 3] = ["number", "code", "id"];
@@ -37,6 +39,19 @@ pub(super) struct SuccessfulCall<'d> {
     pub(super) input: &'d Value,
     pub(super) result: &'d Value,
     pub(super) is_undone: bool,
+}
+
+impl OperationsService {
+    /// Adds what all nodes know about the system of a connector.
+    pub(super) fn add_warnings(&self, connector: ConnectorInfo) -> SystemStatus {
+        let (overrides, now) = (self.overrides.current(), self.clock.now());
+        let contract = self.dispatcher.list_contracts().find(|contract| *contract.name == *connector.name);
+        SystemStatus {
+            key_refusal: overrides.systems.find_key_refusal(&connector.name, now),
+            api_end: contract.and_then(|contract| overrides.systems.find_api_end(contract, now)),
+            connector,
+        }
+    }
 }
 
 impl SystemCatalog {

@@ -356,6 +356,7 @@ pub(crate) fn to_api_connector(
         paused_until: pause.and_then(|order| order.until.clone()),
         slots: status.slots,
         breaker: match status.breaker {
+            _ if overrides.systems.find_key_refusal(&status.name, now).is_some() => "refused",
             BreakerState::Closed => "closed",
             BreakerState::Open { .. } => "open",
             BreakerState::Trying => "trying",

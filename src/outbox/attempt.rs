@@ -4,21 +4,23 @@
 //! then send. A node that later finds that record asks the system before it tries again.
 //!
 //! Refused credentials are a failure of the connector, not of its calls: the effects wait, and the circuit breaker opens. Otherwise one
-//! expired token would open hundreds of exceptions.
+//! expired token would open hundreds of exceptions. [`crate::key_health`] decides which refusals are about the credentials.
 
 mod batch;
 mod catch_up;
 pub(crate) mod post;
 pub(crate) mod renewal;
 mod retry;
+pub(crate) mod review;
 pub(crate) mod spans;
 pub(crate) mod steps;
 mod stream;
 mod watch;
 
+use syncline_connector::api_end::ApiNotice;
 use syncline_connector::auth::TokenNumber;
 use syncline_connector::classify::{
-    AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe, outcome_label,
+    AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe,
 };
 use syncline_connector::client::{CallDeps, CallValues, RequestError, SignedCall};
 use syncline_connector::contract::{OperationDef, RequestTemplate, UncertaintyPolicy};
@@ -31,6 +33,7 @@ use syncline_model::outbox::{AttemptProgress, OutboxRow};
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
+use self::review::MadeCall;
 use super::context::ConnectorContext;
 use super::shards::ShardView as _;
 use super::watch::{Sighting, is_withheld};
@@ -76,6 +79,7 @@ impl ConnectorContext {
         }
         let attempts = work.row.progress.attempts.saturating_add(1);
         let before = work.row.progress.uncertain || operation.may_have_been_tried(&work.row, &*self.shards);
+        let made = |started_at| MadeCall { name: &operation.name, operation: &operation, started_at };
         let (request, token) =
             match self.build_request(&work.row, &operation.request, &operation, &operation.name).await {
                 Ok(made) => made,
@@ -91,15 +95,8 @@ impl ConnectorContext {
                     return StepReport::without_call(work, ended);
                 }
                 Err(RequestError::Unavailable(error)) => {
-                    spans::record_outcome("unsent");
-                    self.deps.observer.on_attempt(
-                        &self.contract.name,
-                        &operation.name,
-                        "unsent",
-                        std::time::Duration::ZERO,
-                    );
-                    let ended =
-                        self.retry_later(&work, &operation, attempts, before, None, &error.to_string()).await;
+                    let why = self.review_error(&work, made(self.deps.clock.now()), &error);
+                    let ended = self.retry_later(&work, &operation, attempts, before, None, &why).await;
                     return StepReport { work, ended, sound: Some(false), throttled: None };
                 }
             };
@@ -120,10 +117,8 @@ impl ConnectorContext {
             Ok(answer) => answer,
             Err(error) => {
                 let lost = matches!(error, WireError::Lost(_));
-                self.observe(&operation.name, if lost { "lost" } else { "unsent" }, started_at);
-                let ended = self
-                    .retry_later(&work, &operation, attempts, before || lost, None, &error.to_string())
-                    .await;
+                let why = self.review_error(&work, made(started_at), &error);
+                let ended = self.retry_later(&work, &operation, attempts, before || lost, None, &why).await;
                 return StepReport { work, ended, sound: Some(false), throttled: None };
             }
         };
@@ -131,7 +126,7 @@ impl ConnectorContext {
             let key = self.make_key(&work.row);
             classify(&operation, &answer, &self.to_answered_effect(&work.row, &key, attempts))
         };
-        self.observe(&operation.name, outcome_label(&attempt_result), started_at);
+        let attempt_result = self.review_answer(&work, made(started_at), &answer, attempt_result);
         self.conclude(work, &operation, before, &answer, token, attempt_result).await
     }
 
@@ -152,7 +147,8 @@ impl ConnectorContext {
         let mut throttled = None;
         // An answer that the contract reads as final is final, whatever its status.
         let refused = matches!(attempt_result, AttemptResult::Refused { .. })
-            && (work.refused || !self.authority.can_renew());
+            && (work.refused || !self.authority.can_renew())
+            && self.key_health.lock().is_failing(self.deps.clock.now());
         let sound = !refused && (answer.status < 500 || !matches!(attempt_result, AttemptResult::Retry(_)));
         let ended = match attempt_result {
             AttemptResult::Ok { result, detail } => settle(&work.row, OutcomeClass::Ok, result, &detail),
@@ -177,7 +173,7 @@ impl ConnectorContext {
                 // The connector is at fault, not the entity: once somebody renews the credentials,
                 // the effect is sent without further action.
                 let attempts = work.row.progress.attempts;
-                let why = format!("the credentials were refused: {detail}");
+                let why = self.describe_refusal(&work, &detail);
                 let ended = self.retry_later(&work, operation, attempts, before, None, &why).await;
                 with_status(ended, status)
             }
@@ -208,6 +204,7 @@ impl ConnectorContext {
         };
         let name = format!("{} probe", operation.name);
         let attempts = work.row.progress.attempts.saturating_add(1);
+        let made = |started_at| MadeCall { name: &name, operation: &operation, started_at };
         let (request, token) = match self.build_request(&work.row, &probe.request, &operation, &name).await {
             Ok(made) => made,
             Err(RequestError::Template(why)) => {
@@ -218,8 +215,8 @@ impl ConnectorContext {
                 return StepReport::without_call(work, ended);
             }
             Err(RequestError::Unavailable(error)) => {
-                let ended =
-                    self.retry_later(&work, &operation, attempts, true, None, &error.to_string()).await;
+                let why = self.review_error(&work, made(self.deps.clock.now()), &error);
+                let ended = self.retry_later(&work, &operation, attempts, true, None, &why).await;
                 return StepReport { work, ended, sound: Some(false), throttled: None };
             }
         };
@@ -244,7 +241,7 @@ impl ConnectorContext {
                 &self.to_answered_effect(&work.row, &key, work.row.progress.attempts),
             )
         };
-        self.observe(&name, probe_label(&probe_result), started_at);
+        let probe_result = self.review_probe(&work, made(started_at), &answer, probe_result);
         self.conclude_probe(work, &operation, &answer, token, probe_result).await
     }
 
@@ -262,7 +259,7 @@ impl ConnectorContext {
         let settle = |row: &OutboxRow, class, result, detail: &str| {
             StepResult::Settled(build_outcome(row, class, result, detail, status))
         };
-        let mut slow = None;
+        let (mut slow, mut sound) = (None, answer.status < 500);
         let ended = match probe_result {
             ProbeResult::Absent if work.is_looking() => {
                 StepResult::Sighted(Sighting::Absent("not found".to_owned()))
@@ -287,7 +284,8 @@ impl ConnectorContext {
                 StepResult::Next(work.clone())
             }
             ProbeResult::Refused(detail) => {
-                let text = format!("probe: the credentials were refused: {detail}");
+                sound &= !self.key_health.lock().is_failing(self.deps.clock.now());
+                let text = self.describe_refusal(&work, &format!("probe: {detail}"));
                 self.retry_later(&work, operation, attempts, true, None, &text).await
             }
             ProbeResult::Unknown(advice) => {
@@ -296,7 +294,7 @@ impl ConnectorContext {
                     .await
             }
         };
-        StepReport { work, ended, sound: Some(answer.status < 500), throttled: slow }
+        StepReport { work, ended, sound: Some(sound), throttled: slow }
     }
 
     /// Handles an effect that was not applied: sends it again, or ends it if it was refused, called off or has run out of attempts or time.
@@ -435,19 +433,29 @@ impl ConnectorContext {
         (answer, started_at)
     }
 
-    /// Sends a request, and notes how many calls its answer says are left today.
+    /// Sends a request, and notes what its answer says about the calls that are left today, and about the end of the API.
     pub(super) async fn exchange(&self, request: SignedCall) -> Result<WireResponse, WireError> {
         tracing::debug!(connector = %self.contract.name, operation = %request.operation(), "calling");
         let slack = std::time::Duration::from_millis(500);
         let timeout = request.timeout() + slack;
         let daily =
             self.contract.daily.as_ref().map(|daily| (daily, self.calls_left.lock().number_request()));
+        let operation = request.share_operation();
         let sent = self.client.send(request, &*self.deps.wire, spans::record_status);
         let answer = tokio::time::timeout(timeout, sent).await;
         if let (Some((daily, number)), Ok(Ok(answer))) = (daily, &answer)
             && let Some(left) = daily.read_left(answer)
         {
             self.calls_left.lock().offer(number, left);
+        }
+        if let Ok(Ok(answer)) = &answer {
+            match ApiNotice::read(&answer.headers) {
+                Some(notice) => drop(self.api_notices.lock().insert(operation, Some(notice))),
+                None if answer.status < 300 => {
+                    self.api_notices.lock().entry(operation).or_default();
+                }
+                None => {}
+            }
         }
         answer.unwrap_or_else(|_| Err(WireError::Lost("timed out".to_owned())))
     }

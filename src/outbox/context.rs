@@ -6,6 +6,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
+use syncline_connector::api_end::ApiNotice;
 use syncline_connector::auth::ConnectorCredentials;
 use syncline_connector::client::ConnectorClient;
 use syncline_connector::contract::ConnectorDef;
@@ -14,6 +15,7 @@ use syncline_connector::registry::SchemaRegistries;
 use super::daily::QuotaReadings;
 use super::daily::ledger::CallLedger;
 use super::deps::DispatcherDeps;
+use super::key_health::KeyHealth;
 use super::shards::HeldShards;
 
 /// The connectors for which people sign in, by name.
@@ -33,6 +35,9 @@ pub(super) struct ConnectorContext {
     pub(super) rng: Mutex<StdRng>,
     pub(super) ledger: Option<CallLedger>,
     pub(super) calls_left: Mutex<QuotaReadings>,
+    pub(super) key_health: Mutex<KeyHealth>,
+    /// The operations that were answered since the last look, each with the system's notice about its end, if it sent one.
+    pub(super) api_notices: Mutex<BTreeMap<Arc<str>, Option<ApiNotice>>>,
 }
 
 impl ConnectorContext {
@@ -50,6 +55,8 @@ impl ConnectorContext {
             signers: None,
             ledger: None,
             calls_left: Mutex::default(),
+            key_health: Mutex::default(),
+            api_notices: Mutex::default(),
             registries: registries.clone(),
             deps: deps.clone(),
             shards: shards.clone(),

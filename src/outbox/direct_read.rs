@@ -167,7 +167,10 @@ impl ConnectorContext {
             self.client.build_call(&operation.request, operation, &operation.name, values, deps).await;
         let (request, token) = built.map_err(|error| match error {
             RequestError::Template(why) => Refused(None, why),
-            RequestError::Unavailable(error) => Unavailable(error.to_string()),
+            RequestError::Unavailable(error) => {
+                self.weigh_unsent(operation, &error);
+                Unavailable(error.to_string())
+            }
         })?;
         let started_at = self.deps.clock.now();
         report.sound = Some(false);
@@ -182,6 +185,7 @@ impl ConnectorContext {
         let now = self.deps.clock.now();
         let result = classify(operation, &answer, &AnsweredEffect { input, key: &key, attempts: 1, now });
         self.observe(&operation.name, outcome_label(&result), started_at);
+        self.weigh_key(None, (operation, started_at), &answer, &result);
         report.sound = Some(!matches!(result, AttemptResult::Refused { .. } | AttemptResult::Retry(_)));
         match result {
             AttemptResult::Ok { result, .. } => Ok(Some(result)),

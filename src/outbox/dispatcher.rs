@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use syncline_base::opaque::Opaque;
 use syncline_base::secret::SecretLookup;
 use syncline_base::secret::renew::Renewal;
+use syncline_connector::api_end::ApiNotice;
 use syncline_connector::contract::ConnectorDef;
 use syncline_connector::http::wire::WireError;
 use syncline_connector::queue::{QueueOptions, QueueReader};
@@ -28,6 +29,7 @@ use super::control::WorkerControl;
 use super::daily::ledger::CallLedger;
 use super::deps::DispatcherDeps;
 use super::direct_read::{self, DirectReadError};
+use super::key_health::KeyState;
 use super::shards::HeldShards;
 use super::status::ConnectorStatus;
 use super::work::{PendingEffect, must_precede};
@@ -230,6 +232,23 @@ impl Dispatcher {
         control.pause(paused);
         tracing::info!(connector, paused, "connector paused or resumed");
         true
+    }
+
+    /// Returns whether a connector's system accepts this node's key, and the references of its secrets.
+    #[doc(hidden)]
+    pub fn read_key_state(&self, connector: &str) -> (KeyState, Vec<String>) {
+        self.lanes.get(connector).map_or((KeyState::Unknown, Vec::new()), |(site, _)| {
+            (site.key_health.lock().to_state(site.deps.clock.now()), site.authority.list_references())
+        })
+    }
+
+    /// Returns the operations that were answered since the last call, each with the system's notice about its end, if it sent one.
+    #[doc(hidden)]
+    pub fn take_api_notices(&self, connector: &str) -> BTreeMap<Arc<str>, Option<ApiNotice>> {
+        self.lanes
+            .get(connector)
+            .map(|(site, _)| std::mem::take(&mut *site.api_notices.lock()))
+            .unwrap_or_default()
     }
 
     /// Returns the status of every connector, by name, with the queues of this node's shards.

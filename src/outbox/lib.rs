@@ -17,6 +17,7 @@ mod daily;
 mod deps;
 mod direct_read;
 mod dispatcher;
+mod key_health;
 mod look_ahead;
 mod lost_time;
 mod party;
@@ -35,6 +36,8 @@ pub use daily::ledger::CallLedger;
 pub use deps::{DispatcherDeps, EpochLookup, NoopOutboxObserver, OutboxObserver};
 pub use direct_read::DirectReadError;
 pub use dispatcher::Dispatcher;
+#[doc(hidden)]
+pub use key_health::KeyState;
 pub use lost_time::LOST_TIME;
 pub use status::{BreakerState, ConnectorStatus, DailyStatus};
 #[doc(hidden)]

@@ -41,6 +41,8 @@ pub(super) struct PendingEffect {
     pub(super) is_first: bool,
     /// The credentials were refused once in this round; after a second refusal the effect waits.
     pub(super) refused: bool,
+    /// The time at which it was first refused, if the key has worked for another call since.
+    pub(super) refuted: Option<Timestamp>,
     /// A probe found that the effect was not applied, so it may be sent.
     pub(super) probed_absent: bool,
     /// The reason and status with which a repeat was refused. The refusal is final if another probe finds nothing.
@@ -79,6 +81,7 @@ impl PendingEffect {
             is_follow_up: false,
             is_first: false,
             refused: false,
+            refuted: None,
             probed_absent: false,
             refusal: None,
             steps: None,

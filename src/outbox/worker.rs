@@ -6,16 +6,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use syncline_base::telemetry::trace;
-use syncline_connector::auth::NO_TOKEN;
 use syncline_journal::share::{Share, ShareRequest};
 use syncline_model::builtin::letter::ENTITY;
 use syncline_model::class::Latency;
 use syncline_model::envelope::{Outcome, OutcomeClass};
 use syncline_model::id::Epoch;
-use syncline_model::outbox::{AttemptProgress, OutboxRow};
+use syncline_model::outbox::OutboxRow;
 use syncline_model::time::Timestamp;
 use tokio::task::{Id, JoinError, JoinSet};
 
+use super::attempt::review::{lacks_token, waits_for_key};
 use super::attempt::spans::begin_attempt;
 use super::context::ConnectorContext;
 use super::control::WorkerControl;
@@ -28,8 +28,17 @@ use super::settle::deliver_outcome;
 use super::shards::{ShardCallGuard, ShardView as _};
 use super::work::{CallKind, EffectKey, PendingEffect, StepReport, StepResult};
 
-/// Time between two checks for a new sign-in while calls wait for one.
-const SIGN_IN_CHECK: Duration = Duration::from_secs(1);
+/// Time between two checks for a valid key while calls wait for one.
+const KEY_CHECK: Duration = Duration::from_secs(1);
+
+/// The counters that grow when calls that wait for a key may work again.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct KeyEdition {
+    /// The number of the token of a person's sign-in.
+    token: i64,
+    replacements: u64,
+    recoveries: u64,
+}
 
 #[derive(Debug)]
 pub(super) struct ConnectorWorker {
@@ -51,10 +60,10 @@ pub(super) struct ConnectorWorker {
     busy: BTreeMap<EffectKey, ShardCallGuard>,
     /// The request for a share of the common budget that is under way, with the time at which it was sent.
     share_requests: JoinSet<(Timestamp, Option<Share>)>,
-    /// The time of the next check for a new sign-in; `None` unless calls wait for one.
-    sign_in_check_at: Option<Timestamp>,
-    /// The number of the last token for which waiting calls were resumed.
-    resumed_for: i64,
+    /// The time of the next check for a valid key; `None` unless calls wait for one.
+    key_check_at: Option<Timestamp>,
+    /// The key for which waiting calls were last resumed.
+    resumed_for: KeyEdition,
 }
 
 impl ConnectorWorker {
@@ -74,8 +83,8 @@ impl ConnectorWorker {
             tasks: BTreeMap::new(),
             busy: BTreeMap::new(),
             share_requests: JoinSet::new(),
-            sign_in_check_at: None,
-            resumed_for: 0,
+            key_check_at: None,
+            resumed_for: KeyEdition::default(),
         }
     }
 
@@ -84,8 +93,8 @@ impl ConnectorWorker {
         let control = self.control.clone();
         loop {
             self.take_inbox();
-            if self.sign_in_check_at.is_some_and(|at| at <= self.site.deps.clock.now()) {
-                Box::pin(self.resume_after_sign_in()).await;
+            if self.key_check_at.is_some_and(|at| at <= self.site.deps.clock.now()) {
+                Box::pin(self.resume_for_key()).await;
             }
             self.perform_round().await;
             if control.is_draining() && self.scheduler.is_idle() {
@@ -127,16 +136,32 @@ impl ConnectorWorker {
         self.scheduler.on_reads_waiting(self.waiting_reads.len());
     }
 
-    /// Ends the backoff of effects that only lacked a token, once the connection has a new one. The person may have signed in at any node.
-    async fn resume_after_sign_in(&mut self) {
+    /// Ends the backoff of effects that wait for a key, once there is a new one or the old one works again. A person may have signed in at
+    /// any node.
+    async fn resume_for_key(&mut self) {
         let site = self.site.clone();
-        let read =
-            tokio::time::timeout(STORE_PAUSE, site.authority.connections().read(&site.contract.name)).await;
-        let at = site.deps.clock.now();
-        self.sign_in_check_at = Some(at.plus(SIGN_IN_CHECK));
-        let Ok(Ok(Some(connection))) = read else { return };
-        if !connection.is_usable || connection.number == self.resumed_for {
+        let (mut key, is_of_person) = (self.resumed_for, site.authority.person_grant().is_some());
+        if is_of_person
+            && let Ok(Ok(Some(connection))) =
+                tokio::time::timeout(STORE_PAUSE, site.authority.connections().read(&site.contract.name))
+                    .await
+            && connection.is_usable
+        {
+            key.token = connection.number;
+        }
+        let (at, is_refused) = (site.deps.clock.now(), site.key_health.lock().has_refusals());
+        (key.replacements, key.recoveries) =
+            (site.authority.count_replacements(), site.key_health.lock().count_recoveries());
+        self.key_check_at =
+            (is_of_person || is_refused || key != self.resumed_for).then(|| at.plus(KEY_CHECK));
+        if key == self.resumed_for {
             return;
+        }
+        // Each refusal makes a connection renew its token, so a new token alone must not repeat a refused call.
+        let is_only_token = key == KeyEdition { token: key.token, ..self.resumed_for };
+        let can_resume = if is_only_token { lacks_token } else { waits_for_key };
+        if key.replacements != self.resumed_for.replacements {
+            self.scheduler.on_new_key(at);
         }
         let (held, latest) = (site.shards.list_held(), at.plus(site.contract.retry.cap));
         for latency in Latency::ALL {
@@ -145,7 +170,7 @@ impl ConnectorWorker {
             let Ok(rows) = self.check_read(rows) else { return };
             for mut row in rows {
                 if let Some(epoch) = held.get(&row.entity.shard())
-                    && lacks_token(&row.progress)
+                    && can_resume(&row.progress)
                 {
                     row.progress.due = row.progress.due.min(at);
                     self.scheduler
@@ -153,7 +178,7 @@ impl ConnectorWorker {
                 }
             }
         }
-        (self.sign_in_check_at, self.resumed_for) = (None, connection.number);
+        (self.key_check_at, self.resumed_for) = (None, key);
     }
 
     // ---- actions ----
@@ -224,7 +249,8 @@ impl ConnectorWorker {
         tracing::warn!(connector = %self.site.contract.name, error, "store unavailable; effects wait");
     }
 
-    fn call(&mut self, work: PendingEffect, kind: CallKind) {
+    fn call(&mut self, mut work: PendingEffect, kind: CallKind) {
+        self.site.check_refutation(&mut work);
         let (key, epoch) = (work.key(), work.epoch);
         self.busy.insert(key.clone(), self.site.shards.enter(key.0.shard()));
         let site = self.site.clone();
@@ -239,7 +265,10 @@ impl ConnectorWorker {
         self.tasks.insert(task.id(), (key, epoch));
     }
 
-    fn call_batch(&mut self, works: Vec<PendingEffect>, kind: CallKind) {
+    fn call_batch(&mut self, mut works: Vec<PendingEffect>, kind: CallKind) {
+        for work in &mut works {
+            self.site.check_refutation(work);
+        }
         let members: Vec<_> = works.iter().map(|work| (work.key(), work.epoch)).collect();
         for (key, _) in &members {
             self.busy.insert(key.clone(), self.site.shards.enter(key.0.shard()));
@@ -332,11 +361,10 @@ impl ConnectorWorker {
         if let StepResult::StoreDown(why) = &report.ended {
             self.warn_of_store(why);
         }
-        if matches!(&report.ended, StepResult::Later(progress) if lacks_token(progress))
-            && self.sign_in_check_at.is_none()
-            && self.site.authority.person_grant().is_some()
+        if matches!(&report.ended, StepResult::Later(progress) if waits_for_key(progress))
+            && self.key_check_at.is_none()
         {
-            self.sign_in_check_at = Some(self.site.deps.clock.now().plus(SIGN_IN_CHECK));
+            self.key_check_at = Some(self.site.deps.clock.now().plus(KEY_CHECK));
         }
         if matches!(report.ended, StepResult::Later(_)) {
             self.control.retries.insert(&report.work.row);
@@ -390,10 +418,7 @@ impl ConnectorWorker {
         }
         let now = build_context(&self.site, &self.control);
         let wake_at = self.scheduler.wake_at(&now);
-        self.sign_in_check_at
-            .map_or(wake_at, |at| at.min(wake_at))
-            .since(now.at)
-            .max(Duration::from_millis(1))
+        self.key_check_at.map_or(wake_at, |at| at.min(wake_at)).since(now.at).max(Duration::from_millis(1))
     }
 }
 
@@ -426,11 +451,6 @@ async fn exchange_counts(site: Arc<ConnectorContext>, note: Option<DayUsage>) ->
     };
     tracing::warn!(connector = %site.contract.name, error, "daily budget unavailable; calls wait");
     None
-}
-
-/// Returns true if the last attempt of an effect was not sent because there was no token.
-fn lacks_token(progress: &AttemptProgress) -> bool {
-    progress.last.strip_prefix("not sent: ").is_some_and(|why| why.starts_with(NO_TOKEN))
 }
 
 /// Builds the scheduler's context for the current moment.

@@ -4,6 +4,7 @@
     reason = "many fields and constructors are public only so that `node` can connect them"
 )]
 
+pub mod api_ends;
 pub mod archiver;
 pub mod balance;
 pub mod clocks;
@@ -30,6 +31,7 @@ mod set;
 pub mod spools;
 pub mod stalls;
 pub mod sync;
+pub mod system_notes;
 pub mod tie_out;
 pub mod upkeep;
 pub mod witness;

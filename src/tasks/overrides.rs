@@ -28,6 +28,8 @@ use syncline_outbox::Dispatcher;
 use syncline_routing::ClusterMembership;
 use tokio::sync::{Notify, watch};
 
+use crate::system_notes::SystemNotes;
+
 /// Time between two reads.
 const EVERY: Duration = Duration::from_secs(1);
 
@@ -98,13 +100,16 @@ pub struct OverrideSet {
     pub placement: Option<Override>,
     /// The nodes that should be up, each with the fingerprint of its audit key.
     pub roster: BTreeMap<String, String>,
+    /// What the nodes have found out about the systems that they call.
+    pub systems: SystemNotes,
 }
 
 impl OverrideSet {
     /// Reads the overrides in force at `now`. One that is over stays in the store until there is another one about the same: a node that
     /// removed it could remove a new one.
     fn read(kept: &BTreeMap<String, String>, now: Timestamp) -> Self {
-        let mut overrides = Self { roster: list_below(kept, ROSTER), ..Self::default() };
+        let mut overrides =
+            Self { roster: list_below(kept, ROSTER), systems: SystemNotes::read(kept), ..Self::default() };
         // A later version may have overrides under other keys.
         let is_like_one = |text: &str| serde_json::from_str::<Override>(text).is_ok();
         for (key, text) in kept.iter().filter(|(key, text)| is_override(key) || is_like_one(text)) {
@@ -239,6 +244,17 @@ impl OverrideStore {
     pub async fn set_override(&self, about: OverrideKey<'_>, given: Option<&Override>) -> Result<(), Error> {
         let text = given.map(|given| serde_json::to_string(given).expect("an override is written as JSON"));
         self.journal.set_note(&about.key(), text.as_deref()).await?;
+        self.refresh().await
+    }
+
+    /// Stores one of the [`SystemNotes`], or removes it.
+    pub(crate) async fn set_system_note(
+        &self,
+        key: &str,
+        note: Option<&(impl Serialize + Sync)>,
+    ) -> Result<(), Error> {
+        let text = note.map(|note| serde_json::to_string(note).expect("a note is written as JSON"));
+        self.journal.set_note(key, text.as_deref()).await?;
         self.refresh().await
     }
 

@@ -9,7 +9,7 @@ use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{Deliver as _, DeliverError, Priority};
 use syncline_host::UPKEEP;
-use syncline_journal::SharedJournal;
+use syncline_journal::{JournalHead, SharedJournal};
 use syncline_routing::Router;
 
 /// The time for which a background job may fail before a person is told.
@@ -37,13 +37,23 @@ pub(crate) async fn list_open(
     journal: &SharedJournal,
     prefix: &str,
 ) -> Result<Vec<EntityId>, syncline_journal::Error> {
-    let (mut after, mut open) = (prefix.to_owned(), Vec::new());
+    let heads = list_heads(journal, prefix).await?;
+    Ok(heads.into_iter().filter(|head| !head.ended).map(|head| head.entity).collect())
+}
+
+/// Returns the open and closed exceptions whose keys begin with `prefix`.
+pub(crate) async fn list_heads(
+    journal: &SharedJournal,
+    prefix: &str,
+) -> Result<Vec<JournalHead>, syncline_journal::Error> {
+    let (mut after, mut all) = (prefix.to_owned(), Vec::new());
     loop {
         let mut heads = journal.heads(UPKEEP, Some(&after), PAGE).await?;
         heads.retain(|head| head.entity.key().starts_with(prefix));
-        open.extend(heads.iter().filter(|head| !head.ended).map(|head| head.entity.clone()));
-        let Some(last) = heads.get(PAGE - 1) else { return Ok(open) };
-        last.entity.key().clone_into(&mut after);
+        let last = heads.get(PAGE - 1).map(|last| last.entity.key().to_owned());
+        all.extend(heads);
+        let Some(last) = last else { return Ok(all) };
+        after = last;
     }
 }
 

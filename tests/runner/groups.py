@@ -193,6 +193,12 @@ GROUPS = {
         ("redis",),
         {"together": "python3 -B tests/privacy/test_together.py", "rounds": "python3 -B tests/privacy/test_rounds.py"},
     ),
+    "calls": Group(
+        "a refused key, the end of an API, and the calls on a timeline",
+        4,
+        ("redis",),
+        {"warnings": "python3 -B tests/privacy/test_warnings.py"},
+    ),
     "spool": Group(
         "three nodes while Redis is away; OUTAGE=120", 3, ("redis",), {"spool": "python3 -m unittest tests/spool/test_spool.py"}
     ),

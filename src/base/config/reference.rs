@@ -8,7 +8,7 @@ use std::str::FromStr;
 use secrecy::{ExposeSecret as _, SecretString};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::variables::read_variable;
+use crate::variables::{list_files_of, read_variable};
 
 /// Maximum size of a secret file in bytes. Longer files are refused, since no secret is that long.
 const LENGTH_MAX: u64 = 64 * 1024;
@@ -154,10 +154,21 @@ impl FromStr for SecretRef {
     }
 }
 
-/// Returns the files among `references` (`env:NAME`, `file:/path`), which may be replaced while the program runs.
+/// Returns the files behind `references`, which may be replaced while the program runs: that of `file:/path`, and `.env` for `env:NAME`.
 pub fn files<'r>(references: impl IntoIterator<Item = &'r str>) -> Vec<PathBuf> {
-    let file = |reference: &str| reference.parse::<SecretRef>().ok()?.file().map(Path::to_owned);
-    references.into_iter().filter_map(file).collect()
+    let mut files = Vec::new();
+    for reference in references.into_iter().filter_map(|reference| reference.parse().ok()) {
+        let own = match reference {
+            SecretRef::File(path) => vec![path],
+            SecretRef::Env(name) => list_files_of(&name).to_vec(),
+        };
+        for file in own {
+            if !files.contains(&file) {
+                files.push(file);
+            }
+        }
+    }
+    files
 }
 
 /// Looks up the value of a reference such as `env:NAME` or `file:/path`; returns none if there is no value.

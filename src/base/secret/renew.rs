@@ -14,7 +14,7 @@ use arc_swap::ArcSwap;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::{Notify, watch};
 
-use crate::telemetry;
+use crate::{telemetry, variables};
 
 /// Interval between two checks. The documentation promises that replaced files take effect within 10 s.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
@@ -101,6 +101,7 @@ impl Renewal {
         let found = read_until_stable(|| self.hash_files());
         // The first check only finds files that were replaced since the start, which is rare.
         let is_first = self.tried.replace(found).is_none();
+        variables::reload_if_among(&self.files);
         match (self.renew)() {
             Ok(()) => {
                 self.failure = None;

@@ -258,6 +258,11 @@ pub(super) const BREAKER: Metric = Metric::gauge(
     &["connector"],
     "1 while the connector's circuit breaker holds calls back because too many failed",
 );
+pub(super) const KEY_REFUSED: Metric = Metric::gauge(
+    "syncline_connector_key_refused",
+    &["connector"],
+    "1 while the connector's system refuses the key of any node",
+);
 pub(super) const DAILY_CALLS: Metric = Metric::gauge(
     "syncline_connector_daily_calls",
     &["connector", "what"],
@@ -442,6 +447,7 @@ pub(super) const METRICS: &[Metric] = &[
     CALLS,
     PAUSED,
     BREAKER,
+    KEY_REFUSED,
     DAILY_CALLS,
     JOURNAL_DURATION,
     DISK_STALLED,

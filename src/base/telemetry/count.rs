@@ -6,9 +6,9 @@ use http::StatusCode;
 
 use super::catalog::{
     BATCH_ITEMS, BATCHES, CONFLICTS, DRIFT, EFFECT_AGE, EFFECT_ATTEMPTS, EFFECT_DURATION, EFFECTS, FENCED,
-    FORWARDED, HTTP_REQUESTS, INGRESS_EVENTS, INTAKE, JOURNAL_DURATION, MESSAGE_DURATION, MESSAGES,
-    MILESTONES, MOVED, OUTDATED, PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED,
-    RENEWALS, REPLAYS, ROOM_FULL, SPANS, STEP_DURATION, WRONG_TOKENS,
+    FORWARDED, HTTP_REQUESTS, INGRESS_EVENTS, INTAKE, JOURNAL_DURATION, KEY_REFUSED, MESSAGE_DURATION,
+    MESSAGES, MILESTONES, MOVED, OUTDATED, PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED,
+    RECONCILED, RENEWALS, REPLAYS, ROOM_FULL, SPANS, STEP_DURATION, WRONG_TOKENS,
 };
 use super::sample;
 
@@ -31,6 +31,12 @@ pub fn count_drift(source: &str, kind_of_message: &str, kind: &'static str, is_h
 /// Counts a record of `system` that was compared with its entity. `class` is one of `equal`, `differs`, `missing`, `stale`, `unknown`.
 pub fn count_reconciled(system: &str, process: &str, class: &'static str) {
     RECONCILED.add(&[system, process, class], 1);
+}
+
+/// Records whether the system of `connector` refuses its key.
+#[doc(hidden)]
+pub fn record_key_refusal(connector: &str, is_refused: bool) {
+    KEY_REFUSED.set(&[connector], f64::from(u8::from(is_refused)));
 }
 
 /// Records an answered request. `route` is the template, e.g. `/v1/entities/{kind}`; `unmatched` if there is none.

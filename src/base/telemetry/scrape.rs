@@ -10,8 +10,8 @@ use serde::Serialize;
 
 use super::catalog::{
     BREAKER, CALLS, DISK_STALLED, EFFECT_ATTEMPTS, EXCEPTIONS, IN_FLIGHT_BYTES, INGRESS_EVENTS, INTAKE,
-    INTAKE_BYTES, INTAKE_DRAIN, INTAKE_LIMIT, INTAKE_OLDEST, INTAKE_REQUESTS, JOURNAL_DURATION, LATE,
-    MESSAGE_DURATION, PAUSED, QUEUE_DEPTH, QUEUE_OLDEST, RESIDENTS, ROOM_FULL, SHARDS,
+    INTAKE_BYTES, INTAKE_DRAIN, INTAKE_LIMIT, INTAKE_OLDEST, INTAKE_REQUESTS, JOURNAL_DURATION, KEY_REFUSED,
+    LATE, MESSAGE_DURATION, PAUSED, QUEUE_DEPTH, QUEUE_OLDEST, RESIDENTS, ROOM_FULL, SHARDS,
 };
 use super::metric::Metric;
 
@@ -272,6 +272,8 @@ impl Scrape {
         let own = [("connector", name)];
         let state = if self.read_gauge(&PAUSED, &own) == Some(1) {
             "paused"
+        } else if self.read_gauge(&KEY_REFUSED, &own) == Some(1) {
+            "not working"
         } else if self.read_gauge(&BREAKER, &own) == Some(1) {
             "not responding"
         } else if self.read_gauge(&LATE, &[("kind", "connector"), ("name", name)]) == Some(1) {

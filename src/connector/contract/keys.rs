@@ -50,7 +50,11 @@ pub static CONNECTOR: KeyTable = KeyTable {
             Key::optional("within", "24h"),
             Key::optional("attempts_max", "1000"),
         ]),
-        Key::optional("breaker", "circuit breaker").members(&[
+        Key::optional("api_version", "the pinned version of the API, for a [warning before its end](connectors.md#the-end-of-an-api)").members(&[
+            Key::mandatory("name", ""),
+            Key::mandatory("ends", "a date"),
+        ]),
+        Key::optional("breaker", "circuit breaker; 10 failures and 5s by default").members(&[
             Key::mandatory("failures", "how many in a row open it"),
             Key::mandatory("open_for", ""),
         ]),

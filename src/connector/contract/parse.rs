@@ -109,7 +109,8 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     let timeout =
         fields.optional("timeout").and_then(|item| parse_positive_duration(&item)).unwrap_or(TIMEOUT_DEFAULT);
     let retry = fields.optional_map("retry").map_or_else(RetryPolicy::default, parse_retry);
-    let breaker = fields.optional_map("breaker").and_then(parse_breaker);
+    let breaker = fields.optional_map("breaker").map_or(Some(super::BREAKER_DEFAULT), parse_breaker);
+    let api_version = fields.optional_map("api_version").and_then(super::ApiVersion::parse);
     let ordered = fields.boolean("ordered", false);
     let response_max =
         fields.optional("response_max").and_then(|item| item.number_within(1_usize..=64 << 20));
@@ -145,6 +146,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
         class,
         watch,
         base_url: base_url?,
+        api_version,
         protocols,
         auth: auth.auth?,
         mechanism: auth.mechanism,

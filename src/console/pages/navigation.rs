@@ -182,6 +182,7 @@ fn render_stopped(connector: &ConnectorInfo) -> Markup {
                     @if connector.paused {
                         " is paused" @if let Some(until) = &connector.paused_until { " until " (render_minute(until)) }
                     } @else if connector.sign_in.as_ref().is_some_and(SignInStatus::needs_person) { " needs a sign-in" }
+                    @else if connector.is_key_refused() { " refuses our key" }
                     @else { " is not responding" }
                 }
                 @if let Some(count @ 1..) = connector.waiting { " · " (format_count(count, "request")) " queued" }

@@ -7,8 +7,8 @@ use axum::response::Redirect;
 use maud::{Markup, html};
 use serde::Deserialize;
 use syncline_api::{
-    ConnectorInfo, DailyBudgetInfo, PauseRequest, PermissionRequest, PollState, Principal, SignInStatus,
-    SourceDetails,
+    ApiEndInfo, ConnectorInfo, DailyBudgetInfo, PauseRequest, PermissionRequest, PollState, Principal,
+    SignInStatus, SourceDetails, SystemStatus,
 };
 use syncline_base::problem::HttpProblem;
 
@@ -33,6 +33,7 @@ const ENDS: [(&str, &str); 6] = [
 /// The state of a system as people see it, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Health {
+    KeyRefused,
     Down,
     NeedsSignIn,
     Spent,
@@ -48,6 +49,8 @@ impl Health {
     fn of(connector: &ConnectorInfo) -> Self {
         if connector.paused {
             Self::Paused
+        } else if connector.is_key_refused() {
+            Self::KeyRefused
         } else if connector.breaker != "closed" {
             Self::Down
         } else if connector.sign_in.as_ref().is_some_and(SignInStatus::needs_person) {
@@ -69,6 +72,7 @@ impl Health {
 
     fn label(self) -> &'static str {
         match self {
+            Self::KeyRefused => "Not working",
             Self::Down => "Not responding",
             Self::NeedsSignIn => "Sign in again",
             Self::Spent => "Out of calls",
@@ -83,7 +87,7 @@ impl Health {
 
     fn css_class(self) -> &'static str {
         match self {
-            Self::Down | Self::NeedsSignIn | Self::Spent | Self::Late => "pill bad",
+            Self::KeyRefused | Self::Down | Self::NeedsSignIn | Self::Spent | Self::Late => "pill bad",
             Self::UrgentOnly | Self::Slowed | Self::Paused | Self::Watching => "pill now",
             Self::Working => "pill good",
         }
@@ -104,10 +108,12 @@ pub(super) async fn show_systems(
     params: QueryParams,
 ) -> Result<HtmlPage, ErrorPage> {
     params.finish("none")?;
-    let mut connectors = backend.operate.connectors().await.map_err(to_problem)?.items;
-    connectors.sort_by(|a, b| (Health::of(a), &a.title).cmp(&(Health::of(b), &b.title)));
+    let mut systems = backend.operate.list_systems().await.map_err(to_problem)?.items;
+    systems.sort_by_cached_key(|one| {
+        (Health::of(&one.connector), one.api_end.is_none(), one.connector.title.clone())
+    });
     let mut rights = BTreeMap::new();
-    for connector in connectors.iter().filter(|_| visitor.may_decide) {
+    for SystemStatus { connector, .. } in systems.iter().filter(|_| visitor.may_decide) {
         let of = SystemRights {
             pause: is_allowed(&backend, &visitor.who, "pause", connector).await?,
             connect: connector.sign_in.is_some()
@@ -117,7 +123,7 @@ pub(super) async fn show_systems(
     }
     // The page is also for days on which a part of the cluster does not answer.
     let sources = backend.operate.sources().await.map(|page| page.items).unwrap_or_default();
-    Ok(HtmlPage::new("Systems", Some(&visitor), &render_page(&connectors, &rights, &sources)))
+    Ok(HtmlPage::new("Systems", Some(&visitor), &render_page(&systems, &rights, &sources)))
 }
 
 async fn is_allowed(
@@ -177,42 +183,42 @@ fn redirect_after_change(connector: &ConnectorInfo) -> Redirect {
 }
 
 fn render_page(
-    connectors: &[ConnectorInfo],
+    systems: &[SystemStatus],
     rights: &BTreeMap<&str, SystemRights>,
     sources: &[SourceDetails],
 ) -> Markup {
     let mut counts = BTreeMap::<Health, usize>::new();
-    for connector in connectors {
-        *counts.entry(Health::of(connector)).or_default() += 1;
+    for system in systems {
+        *counts.entry(Health::of(&system.connector)).or_default() += 1;
     }
     let counts = counts.iter().map(|(health, count)| format!("{count} {}", health.label().to_lowercase()));
     html! {
         div.top { h1 { "Systems" } p.quiet { (counts.collect::<Vec<_>>().join(" · ")) } }
-        p { "Calls to a system that is paused or does not respond wait, and continue by themselves." }
-        @if connectors.is_empty() { p.empty { "This integration calls no system." } }
-        @for connector in connectors {
-            (render_system(connector, rights.get(&*connector.name).copied().unwrap_or_default(), sources))
+        p { "Calls to a system that is paused, does not respond or refuses our key wait, and continue by themselves." }
+        @if systems.is_empty() { p.empty { "This integration calls no system." } }
+        @for system in systems {
+            (render_system(system, rights.get(&*system.connector.name).copied().unwrap_or_default(), sources))
         }
     }
 }
 
-fn render_system<'s>(
-    connector: &ConnectorInfo,
-    rights: SystemRights,
-    sources: &'s [SourceDetails],
-) -> Markup {
+fn render_system<'s>(system: &SystemStatus, rights: SystemRights, sources: &'s [SourceDetails]) -> Markup {
+    let connector = &system.connector;
     let health = Health::of(connector);
     let queue = |source: &'s SourceDetails| Some((source, source.poll.as_ref()?));
     let is_here = |(_, poll): &(&SourceDetails, &PollState)| poll.broker.as_ref() == Some(&connector.name);
     html! {
         article {
-            h2.first { (connector.title) " " span class=(health.css_class()) { (health.label()) } }
+            h2.first { (connector.title) " " span class=(health.css_class()) { (health.label()) }
+                @if system.api_end.is_some() { " " span class="pill now" { "API ends" } }
+            }
             p.facts {
                 span { (describe_backlog(connector)) }
                 @if let Some(patient) = connector.patient.filter(|patient| *patient > 0) { span { (group_digits(patient)) " of them not urgent" } }
                 @if let Some(oldest) = connector.oldest.as_ref().filter(|_| connector.waiting != Some(0)) { span { "the oldest since " (render_minute(oldest)) } }
                 span.quiet { "owner " (connector.owner) }
             }
+            (render_warnings(system))
             @for (source, poll) in sources.iter().filter_map(queue).filter(is_here) { (render_waiting_messages(source, poll)) }
             @if let Some(by) = connector.paused_by.as_ref().filter(|_| connector.paused) {
                 p { "Paused by " (by) @if let Some(until) = &connector.paused_until { ", until " (render_minute(until)) } }
@@ -224,6 +230,28 @@ fn render_system<'s>(
             @if rights.pause { (render_pause_form(connector)) }
         }
     }
+}
+
+fn render_warnings(system: &SystemStatus) -> Markup {
+    html! {
+        @if let Some(refusal) = &system.key_refusal {
+            p {
+                strong { "It has refused our key since " (render_minute(&refusal.since)) } " (" (refusal.answer) "). "
+                (render_code_spans(&refusal.describe_fix()))
+            }
+        }
+        @if let Some(end) = &system.api_end {
+            p {
+                strong { (render_code_spans(&end.warning)) "." } " " (render_code_spans(ApiEndInfo::FIX))
+                @if let Some(link) = &end.link { " " a href=(link) rel="noreferrer" { "Read the announcement" } }
+            }
+        }
+    }
+}
+
+/// Renders the parts of a text between backquotes as code.
+fn render_code_spans(text: &str) -> Markup {
+    html! { @for (place, part) in text.split('`').enumerate() { @if place % 2 == 1 { code { (part) } } @else { (part) } } }
 }
 
 fn render_daily_budget(daily: &DailyBudgetInfo) -> Markup {

@@ -393,8 +393,8 @@ fn add_systems(api: &mut ApiBuilder) {
         .answer::<Page<types::SourceBalance>>();
     api.get("/v1/drift", "get_drift", "List the ways in which messages differ from their schemas.")
         .answer::<types::DriftReport>();
-    api.get("/v1/connectors", "list_connectors", "List the connectors, with queues and budgets.")
-        .answer::<Page<types::ConnectorInfo>>();
+    api.get("/v1/connectors", "list_connectors", "List the connectors, with queues, budgets and warnings.")
+        .answer::<Page<types::SystemStatus>>();
     api.post("/v1/connectors/{name}/pause", "pause_connector", "Pause a connector. Its calls queue.")
         .body::<types::PauseRequest>()
         .answer::<types::ConnectorInfo>();

@@ -9,6 +9,7 @@ use syncline_console as console;
 use syncline_host::timer::{self, TimerDriver};
 use syncline_intake::IntakeDeps;
 use syncline_operations::OperationsService;
+use syncline_tasks::api_ends::ApiEndWatch;
 use syncline_tasks::deadlines::{BacklogDelivery, PatientTimers};
 use syncline_tasks::deployment::{DeploymentFollower, hash_edits};
 use syncline_tasks::intake::IntakeNode;
@@ -178,11 +179,20 @@ impl Startup<'_> {
         let (clock, stalls) = (self.clock.clone(), background.polls.stalls.clone());
         let watch = StallWatch {
             dispatcher: operator.dispatcher.clone(),
+            overrides: operator.overrides.clone(),
             router: operator.router.clone(),
             journal: self.journal.clone(),
             clock: clock.clone(),
             stalls: stalls.clone(),
         };
+        let ends = ApiEndWatch {
+            dispatcher: operator.dispatcher.clone(),
+            overrides: operator.overrides.clone(),
+            router: operator.router.clone(),
+            journal: self.journal.clone(),
+            clock: clock.clone(),
+        };
+        self.tasks.spawn_cancellable("ends of APIs", ends.run());
         self.tasks.spawn_cancellable("stalled systems", watch.run());
         let entities = Arc::new(StallAwareTimers { host: host.clone(), stalls, started_at: clock.now() });
         let timers = TimerDriver::new(timer::TimerConfig::default(), journal, entities, clock, waker);

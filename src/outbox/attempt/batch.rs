@@ -13,13 +13,14 @@ use futures::future::join_all;
 use syncline_connector::auth::TokenNumber;
 use syncline_connector::batch::{BatchAnswer, BatchItem};
 use syncline_connector::classify::{
-    AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe, clip, outcome_label,
+    AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe, clip,
 };
 use syncline_connector::client::RequestError;
 use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_model::time::Timestamp;
 
-use super::{probe_label, spans};
+use super::review::MadeCall;
+use super::spans;
 use crate::batch::NextCall;
 use crate::context::ConnectorContext;
 use crate::work::{CallKind, OperationRules as _, PendingEffect, StepReport, StepResult};
@@ -219,9 +220,10 @@ impl ConnectorContext {
         error: &WireError,
         started_at: Timestamp,
     ) -> Vec<StepReport> {
-        let (is_lost, detail) = (matches!(error, WireError::Lost(_)), &error.to_string());
+        let is_lost = matches!(error, WireError::Lost(_));
         let retry = |BatchMember { work, call, attempts, was_uncertain, .. }| async move {
-            self.observe(name, if is_lost { "lost" } else { "unsent" }, started_at);
+            let detail =
+                &self.review_error(&work, MadeCall { name, operation: &call.operation, started_at }, error);
             let is_doubted = is_lost && call.is_write();
             let settled_at = (is_doubted && work.steps.is_some())
                 .then(|| self.find_settled_time(&call.operation, started_at));
@@ -265,11 +267,15 @@ impl ConnectorContext {
         verdict: MemberVerdict,
         BatchExchange { name, answer, token, started_at }: BatchExchange<'_>,
     ) -> StepReport {
-        let word = match &verdict {
-            MemberVerdict::Call(result) => outcome_label(result),
-            MemberVerdict::Probe(result) => probe_label(result),
+        let made = MadeCall { name, operation: &call.operation, started_at };
+        let verdict = match verdict {
+            MemberVerdict::Call(result) => {
+                MemberVerdict::Call(self.review_answer(&work, made, answer, result))
+            }
+            MemberVerdict::Probe(result) => {
+                MemberVerdict::Probe(self.review_probe(&work, made, answer, result))
+            }
         };
-        self.observe(name, word, started_at);
         match (work.steps.take(), verdict) {
             (Some(running), verdict) => {
                 let result = match verdict {

@@ -52,6 +52,7 @@ pub(crate) fn contract() -> ConnectorDef {
         owner: Owner { team: "platform".into(), escalate: "".into() },
         class: syncline_model::class::ServiceClass::default(),
         base_url: Setting::Plain(String::new()),
+        api_version: None,
         protocols: ProtocolList::HTTP_ONLY,
         auth: ConnectorAuth::None,
         mechanism: None,

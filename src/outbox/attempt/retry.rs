@@ -6,7 +6,7 @@ use syncline_journal::stream::is_event;
 use syncline_model::envelope::OutcomeClass;
 use syncline_model::outbox::AttemptProgress;
 use syncline_model::time::Timestamp;
-use syncline_model::time::retry::RetryDecision;
+use syncline_model::time::retry::{RetryDecision, RetryPolicy};
 use syncline_model::value::Value;
 
 use crate::context::ConnectorContext;
@@ -16,6 +16,9 @@ use crate::work::{ConnectorRules as _, PendingEffect, StepResult, build_outcome,
 /// Begins the stored sentence about an attempt whose answer was unclear, followed by the time of the first such answer in a row. The time
 /// lives in the sentence because earlier releases must be able to read the row.
 const UNCLEAR_SINCE: &str = "unclear since ";
+
+/// Marks the stored sentence about an attempt whose key was refused, followed by the time of the first such attempt in a row.
+pub(super) const REFUSED_SINCE: &str = "the credentials were refused since ";
 
 /// Ends the stored sentence about an effect that has waited for a daily budget, followed by the time from which `retry.within` counts.
 const WAITED_UNTIL: &str = "; it waits or has waited for the limit of calls until ";
@@ -51,6 +54,11 @@ impl ConnectorContext {
         if is_event(work.row.effect.id) {
             return self.retry_event(work, attempts, not_before, &detail).await;
         }
+        // An effect waits for a valid key as long as `retry.within` allows, however few attempts it has.
+        let is_refusal = find_refused_since(&detail).is_some();
+        let attempts_max = if is_refusal { u32::MAX } else { self.contract.retry.attempts_max };
+        let attempts =
+            if is_refusal { attempts.min((self.contract.retry.attempts_max - 1).max(1)) } else { attempts };
         let mut row = work.row.clone();
         row.progress.attempts = attempts;
         if uncertain && operation.uncertain == UncertaintyPolicy::Hold {
@@ -67,7 +75,8 @@ impl ConnectorContext {
         let next = {
             let began = first_due(&row).max(waited_until.unwrap_or(Timestamp(i64::MIN)));
             let mut rng = self.rng.lock();
-            self.contract.retry.decide_next(attempts, began, now, not_before, &mut *rng)
+            RetryPolicy { attempts_max, ..self.contract.retry }
+                .decide_next(attempts, began, now, not_before, &mut *rng)
         };
         let unclear_since = || find_unclear_since(&row.progress.last).filter(|_| !work.has_waited);
         let unclear = patience.map(|patience| (unclear_since().unwrap_or(now), patience));
@@ -107,6 +116,14 @@ impl ConnectorContext {
 
 fn find_waited_until(last: &str) -> Option<Timestamp> {
     Timestamp::parse(last.rsplit_once(WAITED_UNTIL)?.1)
+}
+
+pub(super) fn find_refused_since(last: &str) -> Option<Timestamp> {
+    Timestamp::parse(last.split_once(REFUSED_SINCE)?.1.split_once(": ")?.0)
+}
+
+pub(super) fn is_unclear(last: &str) -> bool {
+    last.starts_with(UNCLEAR_SINCE)
 }
 
 fn find_unclear_since(last: &str) -> Option<Timestamp> {

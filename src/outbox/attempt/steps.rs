@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use syncline_connector::auth::TokenNumber;
 use syncline_connector::classify::{
-    AnsweredEffect, AttemptResult, UnconfirmedResult, classify, classify_probe, clip, outcome_label,
+    AnsweredEffect, AttemptResult, UnconfirmedResult, classify, classify_probe, clip,
 };
 use syncline_connector::client::RequestError;
 use syncline_connector::contract::OperationDef;
@@ -18,7 +18,7 @@ use syncline_model::outbox::AttemptProgress;
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
-use super::probe_label;
+use super::review::MadeCall;
 use crate::context::ConnectorContext;
 use crate::shards::ShardView as _;
 use crate::watch::Sighting;
@@ -61,20 +61,21 @@ impl ConnectorContext {
             if probe.is_some() { format!("{} probe", operation.name) } else { operation.name.to_string() };
         let key = format!("{}.{path}", self.make_key(&work.row));
         let (attempts, before) = (work.row.progress.attempts, work.row.progress.uncertain);
-        let (request, token) = match self
-            .build_call(&work.row, (&input, &key), template, &operation, &name)
-            .await
-        {
-            Ok(made) => made,
-            Err(RequestError::Template(why)) => {
-                let ended = self.take_answer(&work, *running, Err(format!("the call cannot be made: {why}")));
-                return StepReport::without_call(work, ended);
-            }
-            Err(RequestError::Unavailable(error)) => {
-                let ended = self.retry_later(&work, whole, attempts, before, None, &error.to_string()).await;
-                return StepReport { work, ended, sound: Some(false), throttled: None };
-            }
-        };
+        let made = |started_at| MadeCall { name: &name, operation: &operation, started_at };
+        let (request, token) =
+            match self.build_call(&work.row, (&input, &key), template, &operation, &name).await {
+                Ok(made) => made,
+                Err(RequestError::Template(why)) => {
+                    let ended =
+                        self.take_answer(&work, *running, Err(format!("the call cannot be made: {why}")));
+                    return StepReport::without_call(work, ended);
+                }
+                Err(RequestError::Unavailable(error)) => {
+                    let why = self.review_error(&work, made(self.deps.clock.now()), &error);
+                    let ended = self.retry_later(&work, whole, attempts, before, None, &why).await;
+                    return StepReport { work, ended, sound: Some(false), throttled: None };
+                }
+            };
         if writes && let Some(ended) = self.record_attempt(&work, &operation, attempts).await {
             return StepReport::without_call(work, ended);
         }
@@ -86,9 +87,9 @@ impl ConnectorContext {
             Ok(answer) => answer,
             Err(error) => {
                 let is_lost = matches!(error, WireError::Lost(_));
-                self.observe(&name, if is_lost { "lost" } else { "unsent" }, started_at);
+                let why = self.review_error(&work, made(started_at), &error);
                 let settled_at = (is_lost && writes).then(|| self.find_settled_time(&operation, started_at));
-                let detail = format!("step `{path}`: {error}");
+                let detail = format!("step `{path}`: {why}");
                 let ended = self
                     .retry_later(&work, whole, attempts, before || settled_at.is_some(), settled_at, &detail)
                     .await;
@@ -98,12 +99,10 @@ impl ConnectorContext {
         let about = AnsweredEffect { input: &input, key: &key, attempts, now: self.deps.clock.now() };
         let result = if let Some(probe) = probe {
             let found = classify_probe(probe, &answer, &about);
-            self.observe(&name, probe_label(&found), started_at);
-            found.into_attempt()
+            self.review_probe(&work, made(started_at), &answer, found).into_attempt()
         } else {
             let result = classify(&operation, &answer, &about);
-            self.observe(&name, outcome_label(&result), started_at);
-            Some(result)
+            Some(self.review_answer(&work, made(started_at), &answer, result))
         };
         self.conclude_step(work, whole, running, result, (&answer, token, started_at)).await
     }

@@ -199,6 +199,11 @@ impl Scheduler {
         }
     }
 
+    /// Closes the circuit breaker, because the key was replaced.
+    pub(crate) fn on_new_key(&mut self, now: Timestamp) {
+        self.budget.record_end(Some(true), None, now);
+    }
+
     /// Takes the number of calls that the system has left today.
     pub(crate) fn on_calls_left(&mut self, left: u32, now: Timestamp) {
         if let Some(daily) = &mut self.daily {

@@ -5,6 +5,7 @@ mod batches;
 mod daily;
 mod direct_reads;
 mod formats;
+mod keys;
 mod lanes;
 mod lost_time;
 mod moves;
@@ -142,7 +143,13 @@ async fn every_answer_has_its_meaning() {
         ("put", answer(204, ""), Ok, "", 1),
         ("put", answer(404, "no"), Failed, "answered 404: no", 1),
         ("put", answer(302, ""), Failed, "redirects are not followed", 1),
-        ("put", answer(401, ""), Dead, "credentials were refused", 5),
+        (
+            "put",
+            answer(401, ""),
+            Dead,
+            "time of 1h is over after 4 attempts (the credentials were refused",
+            4,
+        ),
         ("put", answer(408, ""), Dead, "gave up after 5 attempts; it may have been applied", 5),
         ("put", answer(500, "oops"), Dead, "answered 500: oops", 5),
         ("put", answer(425, ""), Dead, "gave up after 5 attempts (", 5),

@@ -3,7 +3,8 @@
 #   HUBSPOT_TOKEN   a service key, or the token of an older private app, with the scopes crm.objects.contacts.read and .write,
 #                   crm.objects.deals.read and .write
 #
-# HubSpot supports the paths /crm/v3 until September 2027 (its changelog).
+# HubSpot supports the paths /crm/v3 until September 2027 (its changelog), so `api_version` has the first day of that month. Version 2026-09
+# lasts 18 months (developers.hubspot.com/docs/developer-tooling/platform/versioning).
 # A contact is known by its e-mail address, so a customer without one is not sent.
 # Checked against HubSpot's own library (tests/vendors/calls/hubspot.mjs). Not checked: limits, and how soon a search finds a new deal.
 
@@ -12,6 +13,7 @@ class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 title: HubSpot
 owner: {team: integration, escalate: "#integration"}
 base_url: {ref: "env:HUBSPOT_URL", default: "https://api.hubapi.com"}
+api_version: {name: v3, ends: "2027-09-01"}
 auth: {scheme: bearer, token: {ref: "env:HUBSPOT_TOKEN"}}
 limits: {concurrency: 4, rate: 9/s}                   # 100 in 10 seconds, with a higher plan 190
 timeout: 30s

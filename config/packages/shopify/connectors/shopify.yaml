@@ -14,6 +14,7 @@ title: Shopify
 owner: {team: commerce, escalate: "#shop"}
 class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:SHOPIFY_URL"}
+api_version: {name: "2026-10", ends: "2027-10-01"}    # shopify.dev/docs/api/usage/versioning
 auth:
   scheme: oauth2_client_credentials
   token_url: /admin/oauth/access_token

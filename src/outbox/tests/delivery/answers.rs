@@ -105,7 +105,7 @@ async fn answers_that_stay_unclear_reach_a_person_within_minutes() {
         ("book", 200, ERROR, "the database is away"),
         ("book", 200, "{}", "neither found nor absent"),
         ("book", 200, two, "neither found nor absent"),
-        ("book", 403, ERROR, "403"),
+        ("book", 409, ERROR, "409"),
         ("list", 200, ERROR, "the database is away"),
     ] {
         let (world, outcome) = call(operation, vec![fail_as_lost(), answer(status, body)]).await;
