@@ -49,6 +49,7 @@ mod sync;
 mod timers;
 mod transitions;
 mod typed;
+mod variables;
 mod waiting;
 
 pub use agreed::{SALT, capture_basis, capture_whole_basis, find_outdated};
@@ -69,6 +70,7 @@ pub use sync::{
     RememberedCopy, ReplacedValue, UndoSearch, is_cut_echo_of, is_echo_of, is_respelt, is_sync_memory,
     recall_copy,
 };
+pub(crate) use variables::collect_variables;
 #[doc(hidden)]
 pub use waiting::UNCLAIMED_MAX;
 pub use waiting::{RecoveryOptions, build_stranded_check, is_stranded, is_unclaimed, list_recovery_options};

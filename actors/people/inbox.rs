@@ -96,7 +96,8 @@ pub fn add_context(process: &Process, before: &State, record: &Record, rows: &mu
 }
 
 /// Returns the cause of an exception: the one that its process names, or its sentence without what differs between entities.
-fn find_cause(process: &Process, entity: &EntityId, state: &State, exception: &Exception) -> String {
+#[doc(hidden)]
+pub fn find_cause(process: &Process, entity: &EntityId, state: &State, exception: &Exception) -> String {
     let named = exception.detail.get("cause").and_then(Value::as_text);
     if let Some(named) = named.filter(|named| exception.class == ExceptionClass::Hold && !named.is_empty()) {
         return shorten(named);

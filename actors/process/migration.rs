@@ -4,6 +4,7 @@
 //! it with both definitions, and [`MigrationPlan::build_migration`] applies it to one instance. The result is sent to the entity as an
 //! [`Action::Migrate`](syncline_model::envelope::Action::Migrate), and decided and journaled there like any other message.
 
+pub(crate) mod derived;
 pub mod keys;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +19,7 @@ use syncline_model::value::{Entries, Value};
 use crate::process::{Catalog, Process};
 
 /// A plan for the migration from one version to another.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct MigrationPlan {
     /// The process.
     pub process: Spanned<String>,
@@ -41,7 +42,7 @@ pub struct MigrationPlan {
     place: Place,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct MigrationTarget {
     from: Spanned<String>,
     to: Spanned<String>,

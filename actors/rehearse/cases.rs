@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use syncline_expr::subscription;
 use syncline_model::builtin::letter::ENTITY;
-use syncline_model::decision::{BusinessKey, Change, Effect, ExceptionClass, Rejection, Verdict};
+use syncline_model::decision::{BusinessKey, Change, Effect, Exception, ExceptionClass, Rejection, Verdict};
 use syncline_model::document::{Item, Place, Problem, Reader, YamlKind, YamlNode};
 use syncline_model::entity::State;
 use syncline_model::envelope::{
@@ -29,11 +29,14 @@ use crate::process::{MessageDef, Process, parse};
 
 mod choice;
 mod form;
+#[doc(hidden)]
+pub mod history;
 pub mod keys;
+mod made_up;
 
 pub use form::check;
 
-/// Start time of every case, so that results do not depend on the day of the run.
+/// Start time of a case without `begins`, so that results do not depend on the day of the run.
 const BEGIN: Timestamp = Timestamp(1_764_000_000_000);
 /// Maximum number of answers in one `run` step; more means that the process loops.
 const ANSWERS_MAX: usize = 1_000;
@@ -235,7 +238,7 @@ impl<'a> CaseRunner<'a> {
             file,
             subject: EntityId::new(&process.name, key).expect("the form was checked"),
             state: State::default(),
-            now: BEGIN,
+            now: get(case, "begins").and_then(text).and_then(Timestamp::parse_date).unwrap_or(BEGIN),
             messages: 0,
             seen: Coverage::default(),
             business_keys: BTreeSet::new(),
@@ -304,8 +307,11 @@ impl<'a> CaseRunner<'a> {
     }
 
     fn answer_effect(&mut self, name: &str, class: OutcomeClass, step: &YamlNode) -> Result<(), String> {
+        let number =
+            |key| get(step, key).and_then(YamlNode::to_plain_text).and_then(|text| text.parse::<u16>().ok());
+        let mut waiting = self.state.pending.values().filter(|effect| &*effect.name == name);
         let waiting =
-            self.state.pending.values().find(|effect| &*effect.name == name).map(|effect| effect.id);
+            waiting.nth(usize::from(number("nth").unwrap_or(1)).saturating_sub(1)).map(|effect| effect.id);
         let Some(effect) = waiting else {
             let names: Vec<_> = self.state.pending.values().map(|effect| &*effect.name).collect();
             return Err(format!(
@@ -319,7 +325,7 @@ impl<'a> CaseRunner<'a> {
             None => Value::Null,
         };
         let detail = get(step, "detail").and_then(text).unwrap_or_else(|| class.word());
-        self.end_effect(effect, class, result, detail)
+        self.end_effect(effect, (class, number("status")), result, detail)
     }
 
     fn find_default_answer(&self, name: &str) -> Result<Value, String> {
@@ -336,20 +342,13 @@ impl<'a> CaseRunner<'a> {
     fn end_effect(
         &mut self,
         effect: EffectId,
-        class: OutcomeClass,
+        (class, status): (OutcomeClass, Option<u16>),
         result: Value,
         detail: &str,
     ) -> Result<(), String> {
         self.deliver(
             "delivery",
-            Body::Outcome(Outcome {
-                effect,
-                class,
-                result,
-                detail: detail.into(),
-                status: None,
-                attempts: 1,
-            }),
+            Body::Outcome(Outcome { effect, class, result, detail: detail.into(), status, attempts: 1 }),
         )
     }
 
@@ -357,7 +356,7 @@ impl<'a> CaseRunner<'a> {
         for _ in 0..ANSWERS_MAX {
             let Some(effect) = self.state.pending.values().next().cloned() else { return Ok(()) };
             let result = self.find_default_answer(&effect.name)?;
-            self.end_effect(effect.id, OutcomeClass::Ok, result, "ok")?;
+            self.end_effect(effect.id, (OutcomeClass::Ok, None), result, "ok")?;
             self.send_reply(&effect)?;
         }
         Err(format!("after {ANSWERS_MAX} answers there are still pending effects: the process loops"))
@@ -503,6 +502,7 @@ impl<'a> CaseRunner<'a> {
                     let ending = self.state.ending.map_or("not", |ending| ending.word());
                     add_differences("ended", &want, &Value::from(ending), &mut differences);
                 }
+                "stuck" => add_differences("stuck", &want, &Value::Bool(self.is_stuck()), &mut differences),
                 "fields" => add_differences("fields", &want, &self.state.fields, &mut differences),
                 "written_by" => self.compare_writers(&want, &mut differences),
                 "systems" => self.compare_systems(&want, &mut differences),
@@ -512,11 +512,15 @@ impl<'a> CaseRunner<'a> {
                 "missed" => add_differences("missed", &sort_names(&want), &to_name_list(&self.state.missed), &mut differences),
                 "exceptions" => self.compare_exceptions(&want, &mut differences),
                 other => differences.push(format!(
-                    "unknown key `{other}`; `then` has: state, verdict, ended, fields, written_by, systems, calls, called_off, reached, missed, exceptions"
+                    "unknown key `{other}`; `then` has: state, verdict, ended, stuck, fields, written_by, systems, calls, called_off, reached, missed, exceptions"
                 )),
             }
         }
         differences
+    }
+
+    fn is_stuck(&self) -> bool {
+        self.state.exceptions.values().any(is_fault)
     }
 
     /// Compares who wrote the owned fields.
@@ -581,6 +585,11 @@ impl<'a> CaseRunner<'a> {
             }
         }
     }
+}
+
+/// Returns true if an exception is about the process itself: an expression has failed, or a state has no way out.
+fn is_fault(exception: &Exception) -> bool {
+    matches!(exception.class, ExceptionClass::Mapping | ExceptionClass::Stalled)
 }
 
 /// Adds the parts of `want` that are missing in `found`, as lines that begin with `-` and `+`: maps may contain more than expected, lists may

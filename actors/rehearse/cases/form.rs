@@ -11,6 +11,7 @@ use syncline_model::document::{Fields, Item, Problems, Reader, Spanned, YamlNode
 use syncline_model::id::EntityId;
 use syncline_model::ownership::root;
 use syncline_model::people::People;
+use syncline_model::time::Timestamp;
 
 use super::parse_outcome_class;
 use crate::process::{Process, check, record};
@@ -95,6 +96,16 @@ impl CaseFileChecker<'_> {
         case.text("name");
         self.check_roles(&mut case);
         case.optional("key").iter().for_each(|key| self.check_key(key));
+        if let Some(begins) =
+            case.optional_text("begins").filter(|time| Timestamp::parse_date(&time.value).is_none())
+        {
+            let message = format!("`{}` is not a time", begins.value);
+            begins.refuse(
+                case.item().reader(),
+                message,
+                "write a day such as `2026-12-31`, or `2026-12-31T08:00:00Z`",
+            );
+        }
         let steps = case.list("steps");
         if steps.as_ref().is_some_and(Vec::is_empty) {
             case.item()
@@ -186,10 +197,14 @@ impl CaseFileChecker<'_> {
             require_known(&item, &effect, "effect", self.list_effects());
             step.optional("result").iter().for_each(check_exact);
             step.optional_text("detail");
+            step.optional_number_within("status", 100_u32..=999);
+            step.optional_number_within("nth", 1_u32..=1000);
         } else {
             let names = keys(&self.process.messages).chain(["retry", "resolve"]);
             require_known(&item, when, "message, or effect with .ok, .failed, .dead or .cancelled,", names);
-            for key in ["data", "from", "result", "detail", "set", "class", "by", "to", "cancel"] {
+            for key in
+                ["data", "from", "result", "detail", "status", "nth", "set", "class", "by", "to", "cancel"]
+            {
                 step.optional(key); // the keys it needs are unknown
             }
         }
@@ -228,6 +243,7 @@ impl CaseFileChecker<'_> {
         );
         let endings = [Ending::Completed, Ending::Cancelled, Ending::Failed].map(Ending::word);
         then.optional_choice("ended", &[endings[0], endings[1], endings[2], "not"].map(|word| (word, ())));
+        then.boolean("stuck", false);
         for (field, item) in then.optional_entries("fields") {
             require_known(&item, &field, "field", self.process.fields.keys().map(String::as_str));
             check_exact(&item);

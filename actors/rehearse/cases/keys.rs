@@ -22,6 +22,7 @@ pub static TEST_FILE: KeyTable = KeyTable {
             Key::mandatory("name", ""),
             Key::optional("roles", "more of them, for this case"),
             Key::optional("key", "the record's business key"),
+            Key::optional("begins", "the day or time at which the case begins"),
             Key::mandatory("steps", "see [steps](#steps)").in_list().table(&STEP),
         ]),
     ],
@@ -46,6 +47,8 @@ pub static STEP: KeyTable = KeyTable {
         Key::group("with an answer", "").members(&[
             Key::optional("result", ""),
             Key::optional("detail", ""),
+            Key::optional("status", "the HTTP status"),
+            Key::optional("nth", "which of several waiting calls of that name; the first by default"),
         ]),
         Key::group("with `retry`", "").members(&[
             Key::optional("set", "fields to correct"),
@@ -77,6 +80,7 @@ pub static EXPECTATION: KeyTable = KeyTable {
         Key::optional("state", "the state"),
         Key::optional("verdict", "`applied`, `deferred`, `ignored`, `rejected` or `duplicate`"),
         Key::optional("ended", "`completed`, `cancelled`, `failed` or `not`"),
+        Key::optional("stuck", "`true` if an exception of the class `mapping` or `stalled` is open"),
         Key::optional("fields", "values of fields; which system wrote them last"),
         Key::optional("written_by", "values of fields; which system wrote them last"),
         Key::optional("calls", "effects that were sent, as a list or with their input; effects that were cancelled"),

@@ -26,6 +26,7 @@ use crate::source::{MessageRule, SendRule, SourceDef};
 
 mod instance;
 mod items;
+mod variables;
 
 use items::{ItemExpansion, ItemTally};
 
