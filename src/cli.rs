@@ -18,6 +18,7 @@ mod ask;
 mod audit;
 mod batch;
 mod bulk;
+mod case;
 mod client;
 mod close;
 mod cluster;
@@ -31,6 +32,7 @@ mod dev;
 mod diff;
 mod differ;
 mod env_file;
+mod eval;
 mod failure;
 mod faults;
 mod figures;
@@ -133,6 +135,8 @@ enum CliCommand {
     Lint(lint::Args),
     /// Run an integration's test cases, without network or real time.
     Test(test::Args),
+    /// Evaluate an expression on a record, a message or a file.
+    Eval(eval::Args),
     /// Run the simulated systems that the examples call.
     Sandbox(sandbox::Args),
     /// See it work: simulated systems, faults, and a check of the books.
@@ -318,6 +322,7 @@ pub async fn run(cli: Cli) -> ExitCode {
         CliCommand::Schema(args) => schema::run(&args, out),
         CliCommand::Lint(args) => lint::run(&args, out),
         CliCommand::Test(args) => test::run(&args, out),
+        CliCommand::Eval(args) => Box::pin(eval::run(args, out)).await,
         CliCommand::Sandbox(args) => sandbox::run(args, out).await,
         CliCommand::Demo(args) => Box::pin(demo::run(args, out)).await,
         CliCommand::Load(args) => run_load(args, out).await,

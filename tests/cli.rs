@@ -6,6 +6,7 @@ mod ask;
 mod connector_cases;
 mod connectors;
 mod copies;
+mod debugging;
 mod deployment;
 mod describe;
 mod dev;

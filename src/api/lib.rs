@@ -12,6 +12,7 @@ mod cluster;
 mod connector;
 mod contracts;
 pub mod csv;
+mod debugging;
 mod deployment;
 mod deployment_review;
 mod difference;
@@ -74,6 +75,11 @@ pub use cluster::{
 pub use connector::{ApiEndInfo, KeyRefusalInfo, SystemStatus};
 pub use connector::{ConnectorInfo, DailyBudgetInfo, PauseRequest, ResumeRequest, SignInPage, SignInStatus};
 pub use contracts::Contracts;
+#[doc(hidden)]
+pub use debugging::{
+    Diagnosis, EvalRequest, EvaluatedPart, Evaluation, NewestRetryRequest, OperateDebugging, RecordedCase,
+    SourceExcerpt, VersionOffer,
+};
 pub use deployment::{AppliedIntegration, DeployRequest, PackedFiles, RunningIntegration};
 pub use deployment_review::{
     AffectedRecords, BusinessEffect, ChangedFile, DeploymentAct, DeploymentFindings, DeploymentReview,

@@ -208,6 +208,11 @@ pub trait Operate:
     fn agents(&self) -> Option<&dyn crate::OperateAgents> {
         None
     }
+    /// Returns the operations for engineers, if there are any.
+    #[doc(hidden)]
+    fn debugging(&self) -> Option<&dyn crate::OperateDebugging> {
+        None
+    }
     /// Returns the operations that erase and export a person, if the store is encrypted.
     fn privacy(&self) -> Option<&dyn crate::OperatePrivacy> {
         None

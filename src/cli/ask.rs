@@ -9,7 +9,7 @@ use syncline_api::{
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;
-use super::{CliError, add, bulk, import, inbox, show, triage, trial, verify};
+use super::{CliError, add, bulk, eval, import, inbox, show, triage, trial, verify};
 
 const ENTITY_EXAMPLES: &str = "\
 Examples:
@@ -17,6 +17,7 @@ Examples:
   syncline entity list order --state tax_hold --older-than 2d -o csv
   syncline entity get order/SO-1001
   syncline entity timeline order/SO-1001 --json
+  syncline entity case order/SO-1001 --name 'an order without a phone'
   syncline entity send supplier/4711 supplier.approve_bank_change
   syncline entity send order/SO-1001 order.cancel --data \\
       '{\"reason\": \"the customer withdrew\"}'";
@@ -41,6 +42,8 @@ pub(super) enum EntityCommand {
         #[command(flatten)]
         to: NodeOptions,
     },
+    /// Write the history of a record as a test case, with made-up personal data.
+    Case(super::case::Args),
     /// Send a command to an entity, e.g. to approve a change or to cancel an order.
     Send(SendCommand),
     /// List the records of a process, the last changed first.
@@ -155,6 +158,7 @@ Examples:
       --set account_id=ACC-2
   syncline exceptions retry --class quarantine --source crm --dry-run \\
       --reason 'mapping fixed'
+  syncline exceptions retry --class mapping --newest --reason 'process fixed'
   syncline exceptions resolve 'order/SO-1001#96' --reason 'booked by hand' \\
       --result '{\"id\": \"901\"}'
   syncline exceptions resolve 'order/SO-1001#96' --reason 'nobody wants it' \\
@@ -275,6 +279,9 @@ pub(super) enum ExceptionsCommand {
         /// Set a field first: `field=JSON` or `field=text`. May be repeated; only for a single exception.
         #[arg(long, value_name = "FIELD=VALUE", conflicts_with_all = bulk::OF_MANY)]
         set: Vec<String>,
+        /// Move the record to the newest version of its process first, if its state and its fields fit. Only for admins.
+        #[arg(long, conflicts_with = "set")]
+        newest: bool,
         #[command(flatten)]
         all: bulk::BulkOptions,
         #[command(flatten)]
@@ -405,6 +412,7 @@ impl EntityCommand {
                     Client::new(&to)?.get(&path, &[("from", &from), ("limit", "1000")]).await?;
                 out.print_value(&page, |page| show::render_timeline(page, &id, out))
             }
+            Self::Case(args) => super::case::run(args, out).await,
             Self::Send(command) => command.run(out).await,
             Self::List { kind, state, older_than, owner, amount_from, amount_to, after, limit, to } => {
                 let given = [
@@ -522,10 +530,7 @@ impl ExceptionsCommand {
                 triage::run(which, TriageRequest { tag: add, untag: remove, ..TriageRequest::default() }, out)
                     .await
             }
-            Self::Show { id, to } => {
-                let (exception, _) = find_exception(&Client::new(&to)?, &id).await?;
-                out.print_value(&exception, |exception| show::render_exception(exception, out))
-            }
+            Self::Show { id, to } => show_exception(&Client::new(&to)?, &id, out).await,
             Self::Decide { id: None, choice_of_all, reason, set, data, all, to, .. } => {
                 let (set, data) = (parse_pairs("--set", &set)?, parse_pairs("--data", &data)?);
                 let choice = choice_of_all.unwrap_or_default();
@@ -548,9 +553,14 @@ impl ExceptionsCommand {
                 let ask = DecideRequest { id, choice, seen, reason, set, data };
                 print_outcome(&client.post(&["v1", "exceptions", "decide"], &ask).await?, out)
             }
-            Self::Retry { id: None, reason, all, to, .. } => {
-                let retry = bulk::BulkAction::Retry(reason.unwrap_or_default());
+            Self::Retry { id: None, reason, newest, all, to, .. } => {
+                let build = if newest { bulk::BulkAction::RetryOnNewest } else { bulk::BulkAction::Retry };
+                let retry = build(reason.unwrap_or_default());
                 Box::pin(bulk::act(&Client::new(&to)?, &all, &retry, out)).await
+            }
+            Self::Retry { id: Some(id), reason, newest: true, to, .. } => {
+                let retry = bulk::BulkAction::RetryOnNewest(reason.unwrap_or_default());
+                print_outcome(&retry.perform(&Client::new(&to)?, &id).await?, out)
             }
             Self::Retry { id: Some(id), reason, set, to, .. } => {
                 let set = if set.is_empty() { None } else { Some(parse_fields(&set)?) };
@@ -596,6 +606,23 @@ impl ConnectorsCommand {
     }
 }
 
+/// Prints an exception. If the process or a source is at fault, engineers also get the place and the offer of a newer version.
+async fn show_exception(client: &Client, id: &str, out: Printer) -> Result<(), CliError> {
+    let (exception, _) = find_exception(client, id).await?;
+    out.print_value(&exception, |exception| show::render_exception(exception, out))?;
+    let is_decision = exception.form.is_some() && !exception.entity.starts_with("quarantine/");
+    if out.is_json() || is_decision {
+        return Ok(());
+    }
+    // A viewer may not ask, and an older node cannot answer.
+    match eval::fetch_diagnosis(client, id).await {
+        Ok(found) if found.source.is_some() || found.offer.is_some() => {
+            out.print_value(&found, |found| format!("\n{}", eval::render_diagnosis(found, out)))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Reads an open exception from its entity, with the number of the entity's newest record.
 pub(super) async fn find_exception(client: &Client, id: &str) -> Result<(api::ExceptionInfo, u64), CliError> {
     let (entity, _) = id.rsplit_once('#').ok_or_else(|| {
@@ -611,7 +638,7 @@ pub(super) async fn find_exception(client: &Client, id: &str) -> Result<(api::Ex
     Ok((found, entity.seq))
 }
 
-fn split_id(id: &str) -> Result<(&str, &str), CliError> {
+pub(super) fn split_id(id: &str) -> Result<(&str, &str), CliError> {
     id.split_once('/').ok_or_else(|| {
         CliError::input(format!("`{id}` is not a full id")).fix("write kind/key, e.g. order/SO-1001")
     })

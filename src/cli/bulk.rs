@@ -1,6 +1,6 @@
 //! Retries, decides or assigns many exceptions, the oldest first and at a limited rate.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::pin::pin;
 use std::time::Duration;
@@ -8,7 +8,10 @@ use std::time::Duration;
 use futures::stream::{self, StreamExt as _};
 use serde::Serialize;
 use serde_json::Value as Json;
-use syncline_api::{DecideRequest, ExceptionInfo, InterventionRequest, MessageOutcome, Page, TriageRequest};
+use syncline_api::{
+    DecideRequest, ExceptionInfo, InterventionRequest, MessageOutcome, NewestRetryRequest, Page,
+    TriageRequest,
+};
 use syncline_outbox::LOST_TIME;
 
 use super::CliError;
@@ -165,6 +168,8 @@ pub(super) struct BulkOptions {
 pub(super) enum BulkAction {
     /// Retries it, for this reason.
     Retry(String),
+    /// Likewise, on the newest version of its process.
+    RetryOnNewest(String),
     /// Takes a choice of its hold. Its id and what was seen are filled in.
     Decide(DecideRequest),
     /// Changes its triage. Its id is filled in.
@@ -175,19 +180,23 @@ impl BulkAction {
     /// Returns the action's verb and its past form.
     fn words(&self) -> (&'static str, &'static str) {
         match self {
-            Self::Retry(_) => ("retrying", "retried"),
+            Self::Retry(_) | Self::RetryOnNewest(_) => ("retrying", "retried"),
             Self::Decide(_) => ("deciding", "decided"),
             Self::Triage(_) => ("updating", "updated"),
         }
     }
 
-    async fn perform(&self, client: &Client, id: &str) -> Result<MessageOutcome, CliError> {
+    pub(super) async fn perform(&self, client: &Client, id: &str) -> Result<MessageOutcome, CliError> {
         let id = id.to_owned();
         match self {
             Self::Retry(reason) => {
                 let ask =
                     InterventionRequest { id, reason: reason.clone(), ..InterventionRequest::default() };
                 client.post(&["v1", "exceptions", "retry"], &ask).await
+            }
+            Self::RetryOnNewest(reason) => {
+                let ask = NewestRetryRequest { id, reason: reason.clone(), version: None };
+                client.post(&["v1", "exceptions", "retry-newest"], &ask).await
             }
             Self::Decide(ask) => {
                 let seen = super::ask::find_exception(client, &id).await?.1;
@@ -268,7 +277,7 @@ pub(super) async fn act(
     out: Printer,
 ) -> Result<(), CliError> {
     let mut all = list_all(client, &which.filter).await?;
-    if matches!(deed, BulkAction::Retry(_)) && which.filter.cause.is_none() {
+    if matches!(deed, BulkAction::Retry(_) | BulkAction::RetryOnNewest(_)) && which.filter.cause.is_none() {
         let found = all.len();
         all.retain(|exception| !exception.summary.contains(LOST_TIME));
         if all.len() < found {
@@ -279,6 +288,11 @@ pub(super) async fn act(
         }
     }
     all.sort_by(|a, b| (&a.opened_at, &a.id).cmp(&(&b.opened_at, &b.id)));
+    if matches!(deed, BulkAction::RetryOnNewest(_)) {
+        // The migration of a record retries all its messages that wait.
+        let mut records = BTreeSet::new();
+        all.retain(|exception| exception.class != "mapping" || records.insert(exception.entity.clone()));
+    }
     all.truncate(which.limit);
     let done = deed.words().1;
     let mut report = BulkReport { matched: all.len(), dry_run: which.dry_run, done, ..BulkReport::default() };

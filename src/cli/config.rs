@@ -22,6 +22,7 @@ use super::{CliError, config_dir, test};
 
 mod edits;
 pub(super) mod review;
+mod stuck;
 mod writes;
 
 use writes::WriteForecast;
@@ -239,7 +240,9 @@ async fn apply(
         return preview(client, ask.ok().filter(|_| running.has_policy.is_some()), shown, out).await;
     }
     note(format!("{} in the files themselves\n\n{}", diff::render_report(&report, out), writes.render(out)));
-    deploy(client, &running, &ask?, out).await
+    deploy(client, &running, &ask?, out).await?;
+    stuck::suggest_retries(client, &old, new).await;
+    Ok(())
 }
 
 /// Prints the differences, and the node's findings about `ask`. Fails if the policy would refuse it.

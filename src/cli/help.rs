@@ -12,6 +12,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
             "add",
             "lint",
             "test",
+            "eval",
             "connectors",
             "connect",
             "webhook",

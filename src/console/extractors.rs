@@ -206,6 +206,15 @@ impl QueryParams {
         from.ok_or_else(|| invalid_parameter("from", &text, "the number of a record, 1 or more"))
     }
 
+    /// Takes a number that counts from 1.
+    pub(super) fn take_number(&mut self, name: &str) -> Result<Option<u64>, HttpProblem> {
+        let read = |text: String| {
+            let number = text.parse().ok().filter(|number| *number > 0);
+            number.ok_or_else(|| invalid_parameter(name, &text, "a number, 1 or more"))
+        };
+        self.take_text(name).map(read).transpose()
+    }
+
     /// Rejects parameters that no one has taken. `known` names the supported ones, for the error message.
     pub(super) fn finish(self, known: &str) -> Result<(), HttpProblem> {
         match self.values.keys().next() {

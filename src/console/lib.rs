@@ -4,6 +4,7 @@ mod activity;
 mod approvals;
 mod backend;
 mod contracts;
+mod debugging;
 mod deployments;
 mod evidence;
 mod extractors;
@@ -72,6 +73,7 @@ pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOpti
         .merge(activity::routes())
         .merge(approvals::routes())
         .merge(proposals::routes())
+        .merge(debugging::routes())
         .merge(evidence::routes())
         .merge(finance::routes())
         .merge(privacy::routes())

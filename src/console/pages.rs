@@ -12,6 +12,7 @@ pub(crate) mod close;
 mod columns;
 mod contracts;
 mod copies;
+mod debug;
 mod decide;
 mod deployments;
 mod document;
@@ -56,7 +57,7 @@ use axum::http::header;
 use axum::middleware;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use maud::Markup;
+use maud::{Markup, html};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use syncline_api::{DecisionForm, DecisionKind, InterventionRequest, MessageOutcome, PROPOSED, Refusal};
@@ -99,6 +100,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(mappings::routes())
         .merge(receivables::routes())
         .merge(setup::routes())
+        .merge(debug::routes())
         .route("/exceptions/{kind}/{key}/{number}", get(show_exception))
         .route("/exceptions/decide", post(take_choice))
         .route("/exceptions/retry", post(retry))
@@ -154,6 +156,7 @@ async fn serve_style() -> impl IntoResponse {
         concat!(
             include_str!("console.css"),
             include_str!("finance.css"),
+            include_str!("pages/debug/debug.css"),
             include_str!("pages/close/report.css")
         ),
     )
@@ -189,7 +192,9 @@ async fn show_exception(
     let open = entity.exceptions.iter().find(|open| open.id == exception);
     let open = open
         .ok_or_else(|| HttpProblem::not_found(format!("{exception} is not open: it has been dealt with")))?;
-    let offer = mappings::render_offer(&visitor, &backend, &exception).await;
+    let mapping = mappings::render_offer(&visitor, &backend, &exception).await;
+    let newest = debug::newest::render_offer(&visitor, &backend, Some(open), "").await;
+    let offer = html! { (mapping) (newest) };
     let content =
         decide::render_page(&entity, (open, &offer), visitor.may_decide, (&SubmittedValues::default(), None));
     Ok(HtmlPage::new(&open.summary, Some(&visitor), &content))
@@ -286,8 +291,18 @@ async fn show_entity(
         DecisionForm::default()
     };
     let shown = (&overview, &timeline);
-    let content =
-        entity::render_page((&backend, &id), shown, &actions, visitor.may_decide, booked.as_deref()).await?;
+    let stopping =
+        overview.entity.exceptions.iter().min_by_key(|open| (open.class != "mapping", open.class == "late"));
+    let offer = debug::newest::render_offer(&visitor, &backend, stopping, "").await;
+    let page = entity::render_page(
+        (&backend, &id),
+        shown,
+        (&actions, &offer),
+        visitor.may_decide,
+        booked.as_deref(),
+    );
+    let page = page.await?;
+    let content = html! { (debug::render_tabs(&visitor, &backend, &overview.entity.id, false)) (page) };
     Ok(HtmlPage::new(&overview.entity.id, Some(&visitor), &content))
 }
 
@@ -358,14 +373,16 @@ async fn retry(
     let InterventionForm { id, reason, back, .. } = decision;
     let intervention = InterventionRequest { id: id.clone(), reason, set, ..InterventionRequest::default() };
     let outcome = check_accepted(backend.operate.retry(&who, intervention).await)?;
-    if let Some(approval) = outcome.approval {
-        return Ok(redirect_back(&back, PROPOSED, &approval));
+    Ok(redirect_after_retry(&back, &id, outcome))
+}
+
+fn redirect_after_retry(back: &str, id: &str, outcome: MessageOutcome) -> Redirect {
+    match outcome {
+        MessageOutcome { approval: Some(approval), .. } => redirect_back(back, PROPOSED, &approval),
+        MessageOutcome { again: Some(again), .. } => redirect_back(back, AGAIN, &again.exception),
+        MessageOutcome { under_way: true, .. } => redirect_back(back, "retry", id),
+        _ => redirect_back(back, "retried", id),
     }
-    Ok(match outcome.again {
-        Some(again) => redirect_back(&back, AGAIN, &again.exception),
-        None if outcome.under_way => redirect_back(&back, "retry", &id),
-        None => redirect_back(&back, "retried", &id),
-    })
 }
 
 async fn resolve(

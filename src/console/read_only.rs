@@ -8,7 +8,7 @@ use axum::response::{IntoResponse as _, Response};
 use syncline_base::problem::HttpProblem;
 
 /// The routes that take a POST, and only sign in, read or check.
-const READING: [&str; 10] = [
+const READING: [&str; 11] = [
     "/login",
     "/logout",
     "/evidence.zip",
@@ -16,6 +16,7 @@ const READING: [&str; 10] = [
     "/evidence/verify",
     "/v1/audit/check",
     "/v1/audit/export",
+    "/v1/eval",
     "/v1/may",
     "/v1/privacy/export",
     "/v1/privacy/receipt",

@@ -255,16 +255,28 @@ async fn check_versions(journal: &SharedJournal, new: &Integration, now: Timesta
         other => store_refusal(&other),
     })?;
     let stored = journal.definitions().await.map_err(|error| store_refusal(&error))?;
-    let changed = new.catalog.iter().find_map(|process| {
+    let changed = new.catalog.iter().filter_map(|process| {
         let found =
             new.catalog.match_stored(process, stored.get(&(process.name.to_string(), process.version))?);
-        matches!(found, VersionMatch::Changed(_)).then(|| (process, found.describe_cause()))
+        // After an undo, the store has later versions than any file.
+        let taken = stored.keys().filter(|(kind, _)| **kind == *process.name).map(|(_, version)| *version);
+        let next = 1 + taken.chain(new.catalog.newest(&process.name).map(|newest| newest.version)).max()?;
+        matches!(found, VersionMatch::Changed(_)).then(|| {
+            format!(
+                "process `{}` has changed{}, and is still version {}: write `version: {next}` in {}",
+                process.name,
+                found.describe_cause(),
+                process.version,
+                process.place.file
+            )
+        })
     });
-    let Some((process, cause)) = changed else { return Ok(()) };
+    let changed: Vec<String> = changed.collect();
+    if changed.is_empty() {
+        return Ok(());
+    }
     Err(Refusal::Conflict(format!(
-        "process `{}` has changed{cause}, and is still version {}: write `version: {}`",
-        process.name,
-        process.version,
-        process.version + 1
+        "{}. Then apply again. You need no copy of the old file: the store keeps it for running records",
+        changed.join("; ")
     )))
 }

@@ -113,12 +113,13 @@ impl OperationsService {
             if is_stale(&reply) {
                 continue;
             }
-            let outcome = reply.to_outcome(entity);
+            let mut outcome = reply.to_outcome(entity);
             if is_retry {
                 telemetry::count_replays("manual", 1);
                 if outcome.verdict != "rejected" {
-                    return Ok(self.follow_retry(entity, &state, outcome).await);
+                    outcome = self.follow_retry(entity, &state, outcome).await;
                 }
+                outcome = self.mention_newer(entity, &state, outcome);
             }
             return Ok(outcome);
         }

@@ -66,6 +66,7 @@ mod confirmation;
 mod contracts;
 mod copies;
 mod counterparts;
+mod debugging;
 mod deployment;
 mod differences;
 mod document;
@@ -617,6 +618,10 @@ impl api::Operate for OperationsService {
     }
 
     fn agents(&self) -> Option<&dyn api::OperateAgents> {
+        Some(self)
+    }
+
+    fn debugging(&self) -> Option<&dyn api::OperateDebugging> {
         Some(self)
     }
 

@@ -241,7 +241,7 @@ def test_every_other_route_that_changes_anything_refuses_an_agent(agent: Agent) 
     }
     proposals = {f"/v1/proposals/{kind}" for kind in ("correction", "decision", "resolution", "command")}
     assert len(routes) > 30
-    assert admitted == proposals | {"/v1/approvals/withdraw", "/v1/may", "/v1/audit/export", "/v1/audit/check"}
+    assert admitted == proposals | {"/v1/approvals/withdraw", "/v1/eval", "/v1/may", "/v1/audit/export", "/v1/audit/check"}
 
 
 def test_rights_bind_the_agent_and_its_approver(ruled: Agent) -> None:

@@ -17,7 +17,7 @@ use crate::operations::to_problem;
 pub(super) async fn render_page(
     (backend, id): (&Backend, &EntityId),
     (overview, timeline): (&RecordOverview, &Page<TimelineEntry>),
-    actions: &DecisionForm,
+    (actions, offer): (&DecisionForm, &Markup),
     may_decide: bool,
     booked: Option<&str>,
 ) -> Result<Markup, HttpProblem> {
@@ -34,7 +34,7 @@ pub(super) async fn render_page(
         backend.operate.connectors().await.map_err(to_problem)?.items
     };
     let waits = waiting::render_waits(pending, &connectors);
-    let exceptions = record::render_open_exceptions(&entity.exceptions, may_decide);
+    let exceptions = html! { (record::render_open_exceptions(&entity.exceptions, may_decide)) (offer) };
     let decision = timeline.items.iter().find(|entry| booked == Some(&entry.seq.to_string()));
     let following = document
         .as_ref()
@@ -221,7 +221,7 @@ fn render_timers(entity: &EntityInfo) -> Markup {
     }
 }
 
-fn render_history(title: &str, entity: &EntityInfo, timeline: &Page<TimelineEntry>) -> Markup {
+pub(super) fn render_history(title: &str, entity: &EntityInfo, timeline: &Page<TimelineEntry>) -> Markup {
     let path = entity_path(&entity.id);
     let first = timeline.items.first().map_or(1, |entry| entry.seq);
     let last = timeline.items.last().map_or(0, |entry| entry.seq);

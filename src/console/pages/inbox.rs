@@ -31,6 +31,8 @@ mod many;
 mod messages;
 mod panel;
 
+pub(super) use many::retry_each_on_newest;
+
 /// Exceptions shown of each cause, and of a single one.
 const OF_EACH: usize = 6;
 const OF_ONE: usize = 100;
@@ -42,7 +44,7 @@ const NAMES_WITHIN: std::time::Duration = std::time::Duration::from_secs(2);
 const EXPORTED: usize = 1_000;
 
 /// Maximum number of exceptions in one form.
-const MANY_MAX: usize = 200;
+pub(super) const MANY_MAX: usize = 200;
 
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new()
@@ -111,6 +113,9 @@ async fn show_inbox(
         _ => Markup::default(),
     };
     let (address, names) = (to_address(&query), load_names(&backend, &inbox).await);
+    let exception =
+        opened.iter().flat_map(|entity| &entity.exceptions).find(|one| Some(&one.id) == open.as_ref());
+    let offer = super::debug::newest::render_offer(&visitor, &backend, exception, &address).await;
     let content = html! {
         link rel="stylesheet" href="/inbox.css";
         script src="/inbox.js" defer {}
@@ -119,7 +124,7 @@ async fn show_inbox(
             (list::render_head(&inbox, &query, &address))
             div.desk[open.is_some()] {
                 @if let (Some(id), Some(entity)) = (&open, &opened) {
-                    (panel::render_panel(entity, id, &visitor, &address))
+                    (panel::render_panel(entity, (id, &offer), &visitor, &address))
                 }
                 (list::render_list(&inbox, &query, &visitor, (&address, open.as_deref()), &names))
             }

@@ -50,7 +50,9 @@ const READY_EVERY: Duration = Duration::from_millis(250);
 
 /// Returns true if the page at `path` is kept up to date.
 pub(super) fn is_live(path: &str) -> bool {
-    PAGES.contains(&path) || path.starts_with("/entities/") || path.starts_with("/processes/")
+    // Not the pages below a record's, which evaluate expressions.
+    let is_record = path.starts_with("/entities/") && path.matches('/').count() == 3;
+    PAGES.contains(&path) || is_record || path.starts_with("/processes/")
 }
 
 /// Answers a request for the events of a page: its HTML as a JSON string, at once and after each change.

@@ -20,6 +20,7 @@ pub(super) fn add_all(api: &mut ApiBuilder) {
     add_messages(api);
     add_records(api);
     add_exceptions(api);
+    add_debugging(api);
     add_approvals(api);
     add_proposals(api);
     add_privacy(api);
@@ -182,6 +183,37 @@ fn add_exceptions(api: &mut ApiBuilder) {
     )
     .body::<types::TriageRequest>()
     .answer::<MessageOutcome>();
+}
+
+fn add_debugging(api: &mut ApiBuilder) {
+    api.tag = "Debugging";
+    let text = "Explain why a record or a quarantined message has stopped. \
+        The answer has the lines of the failed expression, the values of its parts, and what the newest version would do.";
+    api.get("/v1/entities/{kind}/{key}/diagnosis", "diagnose_entity", text)
+        .role(Agent)
+        .position("exception", "The number of an exception; by default the one that stops the record.")
+        .problems(&[409])
+        .answer::<types::Diagnosis>();
+    let text = "Evaluate an expression on a record or a quarantined message. It changes nothing, and sees masked data.";
+    api.post("/v1/eval", "evaluate_expression", text)
+        .role(Agent)
+        .body::<types::EvalRequest>()
+        .answer::<types::Evaluation>();
+    api.get(
+        "/v1/entities/{kind}/{key}/case",
+        "write_case",
+        "Turn a record's history into a test case, with made-up personal data.",
+    )
+    .role(Agent)
+    .option("name", "The name of the case.")
+    .problems(&[409])
+    .answer::<types::RecordedCase>();
+    let text = "Move a record to the newest version of its process, and retry an exception there. \
+        If its state or its fields do not fit, nothing changes, and the problem names them.";
+    api.post("/v1/exceptions/retry-newest", "retry_on_newest", text)
+        .role(Admin)
+        .body::<types::NewestRetryRequest>()
+        .answer::<MessageOutcome>();
 }
 
 fn add_approvals(api: &mut ApiBuilder) {

@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use syncline_actors::entity::State;
+use syncline_actors::migration::MigrationPlan;
 use syncline_actors::process::Catalog;
 use syncline_actors::rights::{ActionKind, ActionRequest, Caller, Rights};
 use syncline_actors::time::Timestamp;
@@ -58,6 +59,8 @@ pub struct DeploymentContext {
     pub(super) checks: CheckQueue,
     /// The descriptions of the node's own integration.
     pub(crate) contracts: Arc<ContractCache>,
+    /// Its written migrations.
+    pub(crate) migrations: Vec<MigrationPlan>,
     /// True if the node was told to ignore files with a policy.
     pub(super) is_overriding: AtomicBool,
     /// The known faults of the node's packages, once the program has named them.
@@ -75,6 +78,7 @@ impl DeploymentContext {
             asked: parking_lot::Mutex::default(),
             environment: own.environment.clone(),
             contracts: ContractCache::new(own),
+            migrations: own.migrations.values().cloned().collect(),
             checks,
             is_overriding,
             faults: OnceLock::new(),

@@ -17,6 +17,7 @@ use crate::pages::decide::{self, ASK, BACK, REASON, SET, SubmittedValues};
 use crate::pages::exceptions::needs_confirmation;
 use crate::pages::layout::{ErrorPage, HtmlPage};
 use crate::pages::visitor::{Decider, Visitor};
+pub(in crate::pages) use decision::retry_each_on_newest;
 pub(super) use decision::{decide, retry_each};
 
 /// Maximum number of concurrent reads of records, and of concurrent decisions.

@@ -11,14 +11,19 @@ use crate::pages::exceptions::{possible_actions, render_actions};
 use crate::pages::visitor::Visitor;
 use crate::pages::words::{class_help, encode, render_entity_link as entity_link, render_minute, to_words};
 
-/// Renders the panel of the exception `id`. `address` is the filter of the page.
-pub(super) fn render_panel(entity: &EntityInfo, id: &str, visitor: &Visitor, address: &str) -> Markup {
+/// Renders the panel of the exception `id`. `offer` is that of a newer version, and `address` the filter of the page.
+pub(super) fn render_panel(
+    entity: &EntityInfo,
+    (id, offer): (&str, &Markup),
+    visitor: &Visitor,
+    address: &str,
+) -> Markup {
     let open = entity.exceptions.iter().find(|exception| exception.id == id);
     html! {
         aside.card.detail id="open" tabindex="-1" aria-label=(entity.id) {
             p.close { a href=(format!("/exceptions?{address}#{}", encode(id))) { "Close" } }
             @match open {
-                Some(exception) => (render_content(entity, exception, visitor, address)),
+                Some(exception) => (render_content(entity, (exception, offer), visitor, address)),
                 None => p { (entity_link(&entity.id)) " is no longer in the inbox: this has been dealt with." },
             }
         }
@@ -27,7 +32,7 @@ pub(super) fn render_panel(entity: &EntityInfo, id: &str, visitor: &Visitor, add
 
 fn render_content(
     entity: &EntityInfo,
-    exception: &ExceptionInfo,
+    (exception, offer): (&ExceptionInfo, &Markup),
     visitor: &Visitor,
     address: &str,
 ) -> Markup {
@@ -41,6 +46,7 @@ fn render_content(
             p.quiet { "You cannot decide this: " (why) }
         }
         @if let Some(path) = approvals::path(&exception.id) { p { a.button href=(path) { "Approve or reject" } } }
+        (offer)
         @if visitor.may_decide {
             @if let Some(form) = exception.form.as_ref().filter(|form| !form.choices.is_empty()) { (decide::render_decision(&exception.id, form, &typed, decide::DECIDE)) }
             (render_actions(exception, &possible_actions(exception), address))

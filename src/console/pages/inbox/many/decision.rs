@@ -10,6 +10,7 @@ use maud::{Markup, html};
 use serde_json::value::RawValue;
 use syncline_api::{
     DecideRequest, DecisionKind, DecisionPreview, InputField, InterventionRequest, MessageOutcome, Money,
+    NewestRetryRequest,
 };
 use syncline_base::clock::{Moment, SystemClock};
 use syncline_base::problem::HttpProblem;
@@ -17,6 +18,7 @@ use syncline_model::value::Value;
 
 use super::{ASK_JSON, AT_ONCE, ChosenException, RESOLVE, RETRY, SET_JSON, load_members, render};
 use crate::Backend;
+use crate::debugging::find_debugging;
 use crate::operations::{check_accepted, check_reason, to_problem};
 use crate::pages::decide::{self, ASK, BACK, CONFIRMED, SET, SubmittedValues, render_confirm_form, to_json};
 use crate::pages::inbox::format::format_sums;
@@ -139,6 +141,23 @@ pub(in crate::pages) async fn retry_each(
     .await
 }
 
+/// Like [`retry_each`], on this newest version of their process.
+pub(in crate::pages) async fn retry_each_on_newest(
+    backend: &Backend,
+    visitor: &Visitor,
+    ids: Vec<String>,
+    (reason, version): (&str, u32),
+    back: &str,
+) -> HtmlPage {
+    let each = ids.into_iter().map(|id| (0, id)).collect();
+    decide_each(
+        backend,
+        visitor,
+        &BulkDecision { each, newest: Some(version), reason, back, ..BulkDecision::default() },
+    )
+    .await
+}
+
 async fn decide_each(backend: &Backend, visitor: &Visitor, wish: &BulkDecision<'_>) -> HtmlPage {
     let began = Moment::now(&SystemClock);
     let decided = stream::iter(wish.each.clone()).map(|(seen, id)| async move {
@@ -164,6 +183,8 @@ struct BulkDecision<'f> {
     choice: &'f str,
     /// True if the choice is one of the hold, not a plain retry.
     is_choice: bool,
+    /// The version, for a retry on the newest one.
+    newest: Option<u32>,
     reason: &'f str,
     set: BTreeMap<String, Box<RawValue>>,
     data: BTreeMap<String, Box<RawValue>>,
@@ -232,6 +253,10 @@ impl<'f> BulkDecision<'f> {
             return check_accepted(operate.decide(who, self.to_ask(seen, id)).await);
         }
         let (id, reason) = (id.to_owned(), self.reason.to_owned());
+        if self.newest.is_some() {
+            let ask = NewestRetryRequest { id, reason, version: self.newest };
+            return check_accepted(find_debugging(backend)?.retry_on_newest(who, ask).await);
+        }
         let intervention = InterventionRequest { id, reason, ..InterventionRequest::default() };
         check_accepted(match self.choice {
             RESOLVE => operate.resolve(who, intervention).await,
