@@ -1,59 +1,54 @@
-//! `syncline mcp`: offers a node to an agent, by the Model Context Protocol.
+//! `syncline mcp`: offers a node, and the checks of an integration's folder, to an agent by the Model Context Protocol.
+
+use std::path::PathBuf;
 
 use super::CliError;
 use super::client::{Client, NodeOptions};
 
+#[cfg(feature = "protocols")]
+mod backends;
+
 const EXAMPLE: &str = "\
 An MCP client starts this command, and talks to it on standard input and output.
 It needs a token with the role `agent`, and never takes the node's own.
+With --config-dir and no token, it offers only `lint` and `test`.
 
-Example:
-  syncline mcp --token file:/run/secrets/assistant";
+Examples:
+  syncline mcp --token file:/run/secrets/assistant
+  syncline mcp --token file:/run/secrets/assistant --config-dir config";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLE)]
 pub(super) struct Args {
+    /// For coding agents: also offer `lint` and `test` on this integration.
+    #[arg(long, value_name = "DIR")]
+    config_dir: Option<PathBuf>,
     #[command(flatten)]
     to: NodeOptions,
 }
 
 pub(super) async fn run(args: Args) -> Result<(), CliError> {
-    if !args.to.has_token() {
+    if let Some(missing) = args.config_dir.as_ref().filter(|directory| !directory.is_dir()) {
+        return Err(CliError::input(format!("there is no directory {}", missing.display())));
+    }
+    if !args.to.has_token() && args.config_dir.is_none() {
         return Err(CliError::input("an agent needs a token of its own")
             .fix("add one with the role `agent` to auth.tokens, and pass it with --token"));
     }
-    serve(Client::new(&args.to)?).await
+    serve(args.to.has_token().then(|| Client::new(&args.to)).transpose()?, args.config_dir).await
 }
 
 #[cfg(not(feature = "protocols"))]
-fn serve(_: Client) -> impl Future<Output = Result<(), CliError>> {
+fn serve(_: Option<Client>, _: Option<PathBuf>) -> impl Future<Output = Result<(), CliError>> {
     let missing = CliError::input("this program was built without MCP");
     std::future::ready(Err(missing.fix("build it with the feature `protocols`")))
 }
 
 #[cfg(feature = "protocols")]
-async fn serve(client: Client) -> Result<(), CliError> {
-    let served = syncline_mcp::serve(Box::new(client)).await;
+async fn serve(client: Option<Client>, folder: Option<PathBuf>) -> Result<(), CliError> {
+    let node = client.map(|client| Box::new(client) as Box<dyn syncline_mcp::ToolBackend>);
+    let folder =
+        folder.map(|path| Box::new(backends::CheckedFolder(path)) as Box<dyn syncline_mcp::FolderBackend>);
+    let served = syncline_mcp::serve(node, folder).await;
     served.map_err(|error| CliError::input(format!("cannot talk to the MCP client: {error}")))
-}
-
-#[cfg(feature = "protocols")]
-impl syncline_mcp::ToolBackend for Client {
-    fn send(
-        &self,
-        request: syncline_mcp::ToolRequest,
-    ) -> futures::future::BoxFuture<'_, Result<String, String>> {
-        Box::pin(async move {
-            let path: Vec<_> = request.path.iter().map(String::as_str).collect();
-            let query: Vec<_> = request.query.iter().map(|(name, value)| (&**name, &**value)).collect();
-            let answer: Result<Box<serde_json::value::RawValue>, _> = match &request.body {
-                Some(body) => self.post(&path, body).await,
-                None => self.get(&path, &query).await,
-            };
-            // Without the fix, which tells people where to find the node's own token.
-            let explain =
-                |error: CliError| error.explanation().map(|why| why.message.clone()).unwrap_or_default();
-            answer.map(|json| json.get().to_owned()).map_err(explain)
-        })
-    }
 }

@@ -7,23 +7,17 @@ use serde_json::{Value, json};
 
 use crate::tools::{ENTITY, ENTITY_PATH, RouteTool};
 
-/// Describes a tool to a client.
-///
-/// # Errors
-/// If `api` lacks its route.
-pub(crate) fn describe(tool: &RouteTool, api: &Value) -> Result<Tool, String> {
-    let operation = &api["paths"][tool.path][if tool.is_read { "get" } else { "post" }];
+/// Describes a tool to a client; `None` if `api` lacks its route.
+pub(crate) fn describe(tool: &RouteTool, api: &Value) -> Option<Tool> {
+    let operation = &api["paths"][tool.path][if tool.has_body { "post" } else { "get" }];
     let arguments =
-        if tool.is_read { describe_parameters(tool, operation) } else { describe_body(operation, api) };
+        if tool.has_body { describe_body(operation, api) } else { describe_parameters(tool, operation) };
     let (Some(summary), Value::Object(arguments)) = (operation["summary"].as_str(), arguments) else {
-        return Err(format!(
-            "the node does not describe {}: run the same version as this program",
-            tool.path
-        ));
+        return None;
     };
     let hints = ToolAnnotations::new().read_only(tool.is_read).destructive(false).open_world(false);
     let description = format!("{}. {}", summary.trim_end_matches('.'), tool.advice);
-    Ok(Tool::new(tool.name, description, arguments).with_annotations(hints))
+    Some(Tool::new(tool.name, description, arguments).with_annotations(hints))
 }
 
 fn describe_parameters(tool: &RouteTool, operation: &Value) -> Value {

@@ -14,16 +14,17 @@ pub(crate) struct RouteTool {
     pub(crate) name: &'static str,
     pub(crate) path: &'static str,
     pub(crate) is_read: bool,
+    pub(crate) has_body: bool,
     /// Tells a model when to use it.
     pub(crate) advice: &'static str,
 }
 
 const fn get(name: &'static str, path: &'static str, advice: &'static str) -> RouteTool {
-    RouteTool { name, path, is_read: true, advice }
+    RouteTool { name, path, is_read: true, has_body: false, advice }
 }
 
 const fn post(name: &'static str, path: &'static str, advice: &'static str) -> RouteTool {
-    RouteTool { name, path, is_read: false, advice }
+    RouteTool { name, path, is_read: false, has_body: true, advice }
 }
 
 pub(crate) const TOOLS: &[RouteTool] = &[
@@ -33,6 +34,16 @@ pub(crate) const TOOLS: &[RouteTool] = &[
     get("read_record", "/v1/entities/{kind}/{key}", "A proposal sends its `seq` as `seen`."),
     get("read_history", "/v1/entities/{kind}/{key}/timeline", "Use it to learn what happened, and when."),
     get("explain_wait", "/v1/entities/{kind}/{key}/waiting", "It also shows what you can propose."),
+    get(
+        "diagnose",
+        "/v1/entities/{kind}/{key}/diagnosis",
+        "Use it when an expression has failed. `offer` says whether a newer version fixes it.",
+    ),
+    RouteTool {
+        is_read: true,
+        ..post("evaluate", "/v1/eval", "Use it to try a corrected expression on the real data.")
+    },
+    get("write_case", "/v1/entities/{kind}/{key}/case", "Save `text` as `file` in the folder `processes/`."),
     post("propose_correction", "/v1/proposals/correction", "Nothing changes until a person approves."),
     post("propose_decision", "/v1/proposals/decision", "Nothing changes until a person approves."),
     post("propose_resolution", "/v1/proposals/resolution", "Nothing changes until a person approves."),
@@ -49,7 +60,7 @@ impl RouteTool {
         arguments.retain(|_, value| !value.is_null());
         arguments.values().try_for_each(check_exact)?;
         let path = self.fill_path(&mut arguments)?;
-        if !self.is_read {
+        if self.has_body {
             return Ok(ToolRequest { path, query: Vec::new(), body: Some(arguments.into()) });
         }
         let query = arguments.into_iter().map(|(name, value)| match value {
