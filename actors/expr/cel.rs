@@ -4,7 +4,7 @@
 //! times are a type of their own, data is borrowed as it is, and a [`Budget`] limits the work. `docs/reference/expressions.md` lists every function,
 //! and what differs from CEL on purpose.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
@@ -12,7 +12,9 @@ use syncline_model::budget::{self, Budget, BudgetGuard, BudgetOverrun};
 use syncline_model::definitions::DataType;
 use syncline_model::document::table::Tables;
 use syncline_model::document::{Place, Problem};
-use syncline_model::value::Value;
+use syncline_model::value::{SmolStr, Value};
+
+use crate::trace;
 
 mod compile;
 mod eval;
@@ -24,6 +26,7 @@ mod nesting;
 mod node;
 mod operators;
 mod pattern;
+mod sources;
 mod syntax;
 mod time;
 mod types;
@@ -69,6 +72,8 @@ struct ExprInner {
     slips: Vec<ExprLint>,
     /// True if the expression is a single reference, e.g. `data.customer.id`, which needs no evaluation.
     is_path: bool,
+    /// The names in its text and in those of the functions that it calls.
+    words: OnceLock<BTreeSet<SmolStr>>,
 }
 
 /// The cost of an expression, estimated from its text.
@@ -316,9 +321,7 @@ impl<'v> Scope<'v> {
 
     /// Returns true if there is nothing at `path`, which begins with the name of a variable, or if it is null.
     pub fn lacks(&self, path: &[String]) -> bool {
-        let root = path.first().and_then(|root| self.get(root));
-        let found = root.and_then(|root| path[1..].iter().try_fold(root, |value, part| value.get(part)));
-        found.is_none_or(Value::is_null)
+        look_up(path, self).is_none_or(Value::is_null)
     }
 
     /// Returns true if the path is present. A null counts, also one that stands for a map on the way.
@@ -361,6 +364,7 @@ impl Expr {
             cost,
             slips,
             is_path,
+            words: OnceLock::new(),
         })))
     }
 
@@ -370,6 +374,7 @@ impl Expr {
     /// A missing path, incompatible types, a number that would not be exact, a list that is too long, or more steps or bytes than
     /// [`Budget::EVALUATION`] and the surrounding budget allow.
     pub fn eval(&self, scope: &Scope<'_>) -> Result<Value, ExprError> {
+        trace::note_reader(self);
         if self.0.is_path
             && let Some(value) = look_up(&self.0.references[0], scope)
         {
@@ -525,7 +530,7 @@ fn is_absent(path: &[String], scope: &Scope<'_>) -> bool {
 /// Returns the value of a reference.
 fn look_up<'v>(path: &[String], scope: &Scope<'v>) -> Option<&'v Value> {
     let (root, members) = path.split_first()?;
-    members.iter().try_fold(scope.get(root)?, |value, member| value.get(member))
+    members.iter().try_fold(scope.get(root)?, |value, member| trace::get_member(value, member, false))
 }
 
 impl fmt::Debug for Expr {

@@ -9,5 +9,7 @@ pub mod reads;
 pub mod rule;
 pub mod subscription;
 pub mod text_template;
+#[doc(hidden)]
+pub mod trace;
 
 pub use self::cel::*;

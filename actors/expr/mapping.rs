@@ -7,7 +7,7 @@ use syncline_model::budget;
 use syncline_model::definitions::{DataType, ValueOutline};
 use syncline_model::value::{Entries, SmolStr, Value};
 
-use crate::{Expr, ExprError, ITEMS_MAX, Scope};
+use crate::{Expr, ExprError, ITEMS_MAX, Scope, trace};
 
 /// A transformation of data into another shape.
 #[derive(Debug, Clone)]
@@ -173,6 +173,9 @@ impl Mapping {
         let MappingKind::Optional(inner, keeps_null, sources) = &self.0 else {
             return self.eval(scope).map(Some);
         };
+        if trace::is_on() {
+            inner.visit_exprs(&mut |expr, _| trace::note_reader(expr));
+        }
         if sources.iter().any(|path| scope.lacks(path)) {
             let is_cleared = *keeps_null && sources.iter().all(|path| scope.mentions(path));
             return Ok(is_cleared.then_some(Value::Null));

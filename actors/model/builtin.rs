@@ -10,7 +10,7 @@ use crate::builtin::blob::BLOB;
 use crate::builtin::letter::XREF;
 
 /// The processes that are part of the program. Their events come from the program itself, never from a caller.
-pub const BUILTIN: [&str; 23] = [
+pub const BUILTIN: [&str; 25] = [
     CLOSE_SIGN_OFF,
     "quarantine",
     "poll",
@@ -34,7 +34,17 @@ pub const BUILTIN: [&str; 23] = [
     TIE_OUT_RUN,
     TIE_OUT_MONTH,
     TIE_OUT_CAUSE,
+    SYSTEM_SHAPE,
+    SYSTEM_CHANGE,
 ];
+
+/// The kind of the entities that keep the shapes of systems' documents. No user's process is likely to have this name.
+#[doc(hidden)]
+pub const SYSTEM_SHAPE: &str = "syncline_shape";
+
+/// The kind of the entities that report a change in what a system sends: `syncline_change/<system>:<number>`.
+#[doc(hidden)]
+pub const SYSTEM_CHANGE: &str = "syncline_change";
 
 /// The kind of the entities that read a company's systems for its tie-out.
 pub const TIE_OUT_RUN: &str = "tie_out_run";

@@ -2,7 +2,7 @@
 # has looked at it. Part of the program; its entities are `quarantine/<class>:<hash>`.
 
 process: quarantine
-version: 3
+version: 4
 title: Quarantined message
 owner: {team: integration}
 initial: received
@@ -10,7 +10,7 @@ initial: received
 fields:
   source: text                 # who sent it
   message_id: text             # its id there
-  class: text                  # schema, mapping or poison
+  class: text                  # schema, mapping, poison, or changed if it waits for a change of its system
   reason: text                 # a sentence for the person who looks
   owner: text                  # the team that owes the fix, if known
   kind: text                   # its type, as far as it was understood
@@ -24,6 +24,7 @@ messages:
   quarantined: {is: event, starts: true, out_of_turn: ignore}
   release: {is: command}       # it was delivered again, corrected
   discard: {is: command}       # nobody needs it
+  stuck: {is: event, out_of_turn: ignore}      # it has waited, and cannot be delivered for another reason
 
 effects: {}
 
@@ -43,7 +44,20 @@ states:
           content_type: "data.content_type"
           headers: "data.headers"
           content: "data.content"
-        to: held
+        to: kept
+
+  kept:
+    always:
+      - {when: "quarantine.class == 'changed'", to: waiting}
+      - to: held
+
+  # The exception about its system stands for it, and the program replays it.
+  waiting:
+    waits_for: [stuck]
+    on:
+      release: {to: released}
+      discard: {to: discarded}
+      stuck: {set: {reason: data.reason}, to: held}
 
   held:
     hold:

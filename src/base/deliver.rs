@@ -12,6 +12,7 @@ use syncline_model::decision::{Answer, Verdict};
 use syncline_model::entity::State;
 use syncline_model::envelope::Envelope;
 use syncline_model::id::{EntityId, IdError, ShardId};
+use syncline_model::value::Value;
 
 use crate::outcome::MessageOutcome;
 
@@ -33,6 +34,12 @@ pub trait ReadState: fmt::Debug + Send + Sync + 'static {
     /// # Errors
     /// See [`DeliverError`].
     async fn read_state(&self, entity: &EntityId) -> Result<Option<State>, DeliverError>;
+
+    /// Returns the values that a record of master data knows `system` to have; `None` if it knows none.
+    #[doc(hidden)]
+    async fn read_copy(&self, _entity: &EntityId, _system: &str) -> Result<Option<Value>, DeliverError> {
+        Ok(None)
+    }
 }
 
 /// The admission priority of a message: whether it waits for capacity, and which messages share that capacity.

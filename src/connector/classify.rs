@@ -172,6 +172,7 @@ impl AnswerView {
         if is_file {
             flaw = Some("the answer is a file: write `answer: blob` in the operation to keep it".to_owned());
         }
+        syncline_shapes::note_document(&body);
         Self {
             status: Value::Int(i64::from(answer.status)),
             headers: headers_to_value(&answer.headers),
@@ -326,7 +327,10 @@ fn find_unmet(
 /// Converts a result to its type, if it has one. The error says where it does not fit.
 pub(crate) fn fit_result(returns: Option<&DataType>, result: Value) -> Result<Value, String> {
     match returns {
-        Some(kind) => kind.fit(&result).map_err(|misfit| misfit.below("result").to_string()),
+        Some(kind) => {
+            syncline_shapes::note_declared(&result, kind);
+            kind.fit(&result).map_err(|misfit| misfit.below("result").to_string())
+        }
         None => Ok(result),
     }
 }

@@ -148,6 +148,9 @@ pub struct ConnectorDef {
     /// The operation that all its effects share, whatever they name. Set only for the built-in connectors, which call entities instead of a
     /// system.
     pub built_in: Option<Arc<OperationDef>>,
+    /// The shapes of its answers.
+    #[doc(hidden)]
+    pub shapes: Arc<syncline_shapes::SystemShapes>,
 }
 
 impl ConnectorDef {

@@ -33,7 +33,7 @@ pub const DEPLOYMENT: &str = "deployment";
 pub const DEPLOYMENT_REVIEW: &str = "deployment_review";
 
 /// The files of the built-in processes. No other process may use their names.
-const FILES: [(&str, &str); 24] = [
+const FILES: [(&str, &str); 26] = [
     // Instances stay on the version that they began with. Stores keep the text of each version used, but this one is older than that
     // feature.
     ("builtin/quarantine.v1.yaml", include_str!("processes/quarantine.v1.yaml")),
@@ -60,6 +60,8 @@ const FILES: [(&str, &str); 24] = [
     ("builtin/tie_out_run.yaml", include_str!("processes/tie_out_run.yaml")),
     ("builtin/tie_out_month.yaml", include_str!("processes/tie_out_month.yaml")),
     ("builtin/tie_out_cause.yaml", include_str!("processes/tie_out_cause.yaml")),
+    ("builtin/syncline_shape.yaml", include_str!("processes/syncline_shape.yaml")),
+    ("builtin/syncline_change.yaml", include_str!("processes/syncline_change.yaml")),
 ];
 
 /// The version of the cross-reference for integrations with `match` rules. Others keep the one that nodes of earlier releases know.

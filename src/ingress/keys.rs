@@ -52,6 +52,7 @@ pub static SOURCE: KeyTable = KeyTable {
             Key::optional("schema", "instead of `registry`, a file below `schemas/`"),
             Key::optional("message", "a Protobuf message's full name; the first by default"),
         ]),
+        Key::optional("may_change", "members of its messages whose [changes](../guides/vendor-changes.md#turning-it-off) hold nothing, e.g. `[fax, address.city]`, or `all`"),
         Key::optional("ignore", "a list of types that [nobody needs](sources.md#ignoring-messages); `*` stands for any text"),
         Key::optional("others", "for types that are in neither list: `hold` (default) or `ignore`"),
     ],

@@ -58,6 +58,8 @@ use inputs::{admission, body, command, watch, webhook};
 use pipeline::ignored;
 use pipeline::receiver::SourceReceiver;
 pub use pipeline::replay::{ReplayError, ReplayInput};
+#[doc(hidden)]
+pub use pipeline::shapes::CHANGED;
 pub use pipeline::statements::upload::{StatementUpload, read_statement_files};
 pub use pipeline::{decode, fate, feed, gate};
 use source::SourceDef;
@@ -103,6 +105,12 @@ fn to_problem(error: &DeliverError) -> HttpProblem {
 pub trait StoredMessages: fmt::Debug + Send + Sync + 'static {
     /// Returns the message in record `seq` of an entity, or `None` if it is no longer stored.
     async fn read(&self, entity: &EntityId, seq: u64) -> Result<Option<Envelope>, DeliverError>;
+
+    /// Returns the values that a message of `source` would replace in a record of master data; `None` if it would replace none.
+    #[doc(hidden)]
+    async fn read_copy(&self, _entity: &EntityId, _source: &str) -> Result<Option<Value>, DeliverError> {
+        Ok(None)
+    }
 }
 
 /// Authenticates a caller of `/v1` by its headers and checks that it may send commands and events.

@@ -18,6 +18,7 @@ pub(crate) mod receiver;
 mod rejected;
 pub(crate) mod replay;
 mod reused_id;
+pub(crate) mod shapes;
 pub(crate) mod statements;
 mod store;
 mod turns;
@@ -75,7 +76,7 @@ pub(crate) enum IntakeStage {
 /// The next step for a message: deliver it to an entity, keep it in quarantine, or only count it because the source's file says so.
 #[derive(Debug, Clone)]
 pub(crate) enum IngressStep {
-    Deliver(Envelope),
+    Deliver(Envelope, shapes::MessageAbsences),
     Keep(QuarantinedMessage),
     Ignore,
 }

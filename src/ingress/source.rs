@@ -21,6 +21,7 @@ use syncline_model::envelope::Evidence;
 use syncline_model::id::{EntityId, IdError, parse_region};
 use syncline_model::people::Owner;
 use syncline_model::value::mask::Mask;
+use syncline_shapes::{DocumentDoor, SystemShapes};
 
 use crate::identify::IdentifyRule;
 
@@ -102,6 +103,9 @@ pub struct SourceDef {
     pub ignores_others: bool,
     /// The fields to mask in its messages, by the sender's field names.
     pub mask: Mask,
+    /// The shapes of its messages.
+    #[doc(hidden)]
+    pub shapes: Arc<SystemShapes>,
 }
 
 impl SourceDef {
@@ -312,6 +316,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         pattern.refuse(item.reader(), message, "delete one of them");
     }
     let others = top.optional_choice("others", &[("hold", false), ("ignore", true)]);
+    let shapes = SystemShapes::parse(&mut top, DocumentDoor::Messages);
     top.finish();
     let mut preset = preset?;
     statements::identify_lines(item, &mut preset);
@@ -358,6 +363,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         ignore: ignore.into_iter().map(|pattern| pattern.value).collect(),
         ignores_others: others.is_some_and(|others| others.value),
         mask: Mask::default(),
+        shapes,
     })
 }
 

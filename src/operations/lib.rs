@@ -400,6 +400,15 @@ impl api::Operate for OperationsService {
         let mut report = view::drift::DriftReportBuilder::of(&self.ingress.drift());
         let held = paging::for_each_exception(&*self.journal, Some(QUARANTINE), |row| report.add(row));
         held.await.map_err(|error| store_refusal(&error))?;
+        let sources = self.ingress.sources().map(|source| (&source.name, &source.shapes));
+        for (name, shapes) in
+            sources.chain(self.dispatcher.list_contracts().map(|one| (&one.name, &one.shapes)))
+        {
+            shapes
+                .list_changes(name, Some(&self.files), self.clock.now())
+                .into_iter()
+                .for_each(|change| report.add_change(name, change));
+        }
         let mut items = report.into_items();
         items.retain(|drift| self.sees_source(&drift.source));
         Ok(api::DriftReport { node: self.host().node().to_string(), items })

@@ -18,7 +18,7 @@ use syncline_actors::value::Value;
 use syncline_api::{Principal, Refusal};
 use syncline_host::{BALANCE, DEPLOYMENT, POLL, QUARANTINE, RECONCILE, UPKEEP};
 use syncline_journal::{ExceptionFilter, JournalHead, next_page_start};
-use syncline_model::builtin::TIE_OUT_CAUSE;
+use syncline_model::builtin::{SYSTEM_CHANGE, TIE_OUT_CAUSE};
 
 use super::rights::Intent;
 use super::{OperationsService, not_found, store_refusal, to_refusal};
@@ -41,7 +41,7 @@ pub struct LimitedViewer {
 /// Returns the most that a limited viewer sees of a process. Built-in processes repeat the data of others, unless they are known not to.
 fn find_widest_sight(process: &str) -> Sight {
     match process {
-        BALANCE | DEPLOYMENT | UPKEEP | "connection" | "statement_chain" => Sight::Everything,
+        BALANCE | DEPLOYMENT | UPKEEP | SYSTEM_CHANGE | "connection" | "statement_chain" => Sight::Everything,
         APPROVAL | OPERATION | POLL | QUARANTINE | RECONCILE | RECORD_BRAKE | RECORD_LIST | RECORD_SYNC
         | TIE_OUT_CAUSE | XREF => Sight::PerRecord,
         _ if BUILTIN.contains(&process) => Sight::Nothing,

@@ -12,6 +12,7 @@ pub(crate) mod post;
 pub(crate) mod renewal;
 mod retry;
 pub(crate) mod review;
+pub(crate) mod shapes;
 pub(crate) mod spans;
 pub(crate) mod steps;
 mod stream;
@@ -32,8 +33,10 @@ use syncline_model::envelope::{Outcome, OutcomeClass};
 use syncline_model::outbox::{AttemptProgress, OutboxRow};
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
+use syncline_shapes::ReadLog;
 
 use self::review::MadeCall;
+use self::shapes::AnswerReading;
 use super::context::ConnectorContext;
 use super::shards::ShardView as _;
 use super::watch::{Sighting, is_withheld};
@@ -71,6 +74,9 @@ impl ConnectorContext {
         let Some(operation) = self.contract.operation(&work.row).cloned() else {
             return StepReport::without_call(work, StepResult::Gone);
         };
+        if let Some(ended) = self.keep_holding(&work, &operation).await {
+            return StepReport::without_call(work, ended);
+        }
         if operation.steps.is_some() {
             return Box::pin(self.make_step(work, &operation)).await;
         }
@@ -122,11 +128,18 @@ impl ConnectorContext {
                 return StepReport { work, ended, sound: Some(false), throttled: None };
             }
         };
-        let attempt_result = {
+        let mut reads = ReadLog::default();
+        let attempt_result = self.trace_answer((&work.row, "", false), answer.status, &mut reads, || {
             let key = self.make_key(&work.row);
             classify(&operation, &answer, &self.to_answered_effect(&work.row, &key, attempts))
-        };
+        });
         let attempt_result = self.review_answer(&work, made(started_at), &answer, attempt_result);
+        let reading = AnswerReading::of_attempt(&attempt_result);
+        if let Some(held) =
+            self.hold_if_changed(&work, &operation, &mut reads, reading, !operation.is_read).await
+        {
+            return held;
+        }
         self.conclude(work, &operation, before, &answer, token, attempt_result).await
     }
 
@@ -202,6 +215,9 @@ impl ConnectorContext {
         else {
             return StepReport::without_call(work, StepResult::Gone);
         };
+        if let Some(ended) = self.keep_holding(&work, &operation).await {
+            return StepReport::without_call(work, ended);
+        }
         let name = format!("{} probe", operation.name);
         let attempts = work.row.progress.attempts.saturating_add(1);
         let made = |started_at| MadeCall { name: &name, operation: &operation, started_at };
@@ -233,15 +249,20 @@ impl ConnectorContext {
                 return StepReport { work, ended, sound: Some(false), throttled: None };
             }
         };
-        let probe_result = {
+        let mut reads = ReadLog::default();
+        let probe_result = self.trace_answer((&work.row, "", true), answer.status, &mut reads, || {
             let key = self.make_key(&work.row);
             classify_probe(
                 &probe,
                 &answer,
                 &self.to_answered_effect(&work.row, &key, work.row.progress.attempts),
             )
-        };
+        });
         let probe_result = self.review_probe(&work, made(started_at), &answer, probe_result);
+        let reading = AnswerReading::of_probe(&probe_result);
+        if let Some(held) = self.hold_if_changed(&work, &operation, &mut reads, reading, true).await {
+            return held;
+        }
         self.conclude_probe(work, &operation, &answer, token, probe_result).await
     }
 

@@ -32,6 +32,8 @@ mod watch;
 mod work;
 mod worker;
 
+#[doc(hidden)]
+pub use attempt::shapes::is_held_for_change;
 pub use daily::ledger::CallLedger;
 pub use deps::{DispatcherDeps, EpochLookup, NoopOutboxObserver, OutboxObserver};
 pub use direct_read::DirectReadError;

@@ -37,6 +37,7 @@ pub mod acks;
 mod answers;
 pub mod blobs;
 mod card;
+mod copies;
 pub mod counts;
 mod driver;
 mod gate;

@@ -19,6 +19,7 @@ use syncline_actors::placement::Regions;
 use syncline_actors::placement::planner::ShardOwner;
 use syncline_actors::slo::CountsByProcess;
 use syncline_actors::time::Timestamp;
+use syncline_actors::value::Value;
 use syncline_base::clock::Backoff;
 use syncline_base::deliver::{Deliver, DeliverError, InFlightLimit, Priority, ReadState, Reply};
 use syncline_base::telemetry;
@@ -330,6 +331,10 @@ impl ReadState for Router {
     async fn read_state(&self, entity: &EntityId) -> Result<Option<State>, DeliverError> {
         self.state(entity).await
     }
+
+    async fn read_copy(&self, entity: &EntityId, system: &str) -> Result<Option<Value>, DeliverError> {
+        self.load_copy(entity, system, false).await
+    }
 }
 
 #[syncline_macros::async_impl]
@@ -337,6 +342,10 @@ impl StoredMessages for Router {
     async fn read(&self, entity: &EntityId, seq: u64) -> Result<Option<Envelope>, DeliverError> {
         let records = self.host.timeline(entity, seq, 1).await?;
         Ok(records.into_iter().find(|record| record.seq == seq).map(|record| record.envelope))
+    }
+
+    async fn read_copy(&self, entity: &EntityId, source: &str) -> Result<Option<Value>, DeliverError> {
+        self.load_copy(entity, source, true).await
     }
 }
 

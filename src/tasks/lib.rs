@@ -28,6 +28,7 @@ pub mod results;
 pub mod rollbacks;
 pub mod senders;
 mod set;
+pub mod shapes;
 pub mod spools;
 pub mod stalls;
 pub mod sync;

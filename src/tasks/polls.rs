@@ -239,7 +239,7 @@ impl PollSource {
         self.rewind(host, &state, cursor, now).await.map(drop)
     }
 
-    /// Reports a call that takes longer than the source's class tolerates, unless its whole system is stalled.
+    /// Reports a call that takes longer than the source's class tolerates, unless its whole system is stalled or has changed.
     async fn report_late_call(
         &self,
         host: &Host,
@@ -252,7 +252,10 @@ impl PollSource {
             return Ok(());
         }
         let waiting = journal.outbox_of(&self.entity).await.unwrap_or_default();
-        if waiting.iter().any(|row| stalls.covers(&row.effect.connector)) {
+        if waiting
+            .iter()
+            .any(|row| syncline_outbox::is_held_for_change(row) || stalls.covers(&row.effect.connector))
+        {
             return Ok(());
         }
         let last = waiting.first().map_or_else(String::new, |row| row.progress.last.to_string());

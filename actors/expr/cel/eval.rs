@@ -14,6 +14,7 @@ use super::node::{ExprNode, Loop, LoopKind, TableLookup};
 use super::operators::{Arithmetic, contains, equal, read_time};
 use super::val::{Elements, EvalResult, ListBuilder, MapBuilder, MapKey, Val, reserve};
 use super::{ITEMS_MAX, Scope};
+use crate::trace;
 
 mod figures;
 
@@ -75,10 +76,17 @@ impl<'a> Evaluator<'a> {
             }
             ExprNode::Equal(sides, wanted) => {
                 let (left, right) = self.eval_both(sides)?;
+                if trace::is_on() {
+                    note_comparison(&left, &sides[1]);
+                    note_comparison(&right, &sides[0]);
+                }
                 Ok(bool_value(equal(&left, &right)? == *wanted))
             }
             ExprNode::In(sides) => {
                 let (value, container) = self.eval_both(sides)?;
+                if trace::is_on() {
+                    note_comparison(&value, &sides[1]);
+                }
                 contains(&container, &value).map(bool_value)
             }
             ExprNode::Call(function, args) => self.call(function, args),
@@ -129,7 +137,17 @@ impl<'a> Evaluator<'a> {
     fn call(&mut self, function: &Function, args: &'a [ExprNode]) -> EvalResult<'a> {
         match args {
             [only] => function.call(&[self.eval(only)?]),
-            [first, second] => function.call(&[self.eval(first)?, self.eval(second)?]),
+            [first, second] => {
+                let args = [self.eval(first)?, self.eval(second)?];
+                let result = function.call(&args)?;
+                if trace::is_on()
+                    && function.name == "merge"
+                    && let Some(copy) = result.data()
+                {
+                    args.iter().filter_map(Val::data).for_each(|original| trace::note_copy(original, copy));
+                }
+                Ok(result)
+            }
             _ => function.call(&args.iter().map(|arg| self.eval(arg)).collect::<Result<Vec<_>, _>>()?),
         }
     }
@@ -394,6 +412,24 @@ struct LoopIterations<'t, 'a> {
     elements: &'t Elements<'a>,
 }
 
+/// Notes the comparison of a text with `other`, if that is a text or a list of texts that the expression writes out.
+#[inline(never)]
+fn note_comparison(value: &Val<'_>, other: &ExprNode) {
+    fn as_literal(node: &ExprNode) -> Option<&str> {
+        if let ExprNode::Data(literal) = node { literal.as_text() } else { None }
+    }
+    let Some(text) = value.as_text() else { return };
+    match other {
+        ExprNode::List(items) => {
+            trace::note_comparison(text, items.iter().filter_map(|(item, _)| as_literal(item)))
+        }
+        ExprNode::Data(Value::List(items)) => {
+            trace::note_comparison(text, items.iter().filter_map(Value::as_text))
+        }
+        other => trace::note_comparison(text, as_literal(other).into_iter()),
+    }
+}
+
 fn is_part_of_variable(node: &ExprNode) -> bool {
     match node {
         ExprNode::Member(of, _) | ExprNode::Item(of, _) => is_part_of_variable(of),
@@ -424,7 +460,10 @@ fn unwrap_optional(value: Val<'_>, is_optional: bool) -> Option<Val<'_>> {
 /// Returns the value of a path that may be absent.
 fn find_path<'a>(scope: &Scope<'a>, path: &[SmolStr]) -> Option<Val<'a>> {
     let (root, members) = path.split_first()?;
-    members.iter().try_fold(scope.get(root)?, |value, member| value.get(member)).map(Val::Lent)
+    members
+        .iter()
+        .try_fold(scope.get(root)?, |value, member| trace::get_member(value, member, false))
+        .map(Val::Lent)
 }
 
 fn look_up<'a>(scope: &Scope<'a>, path: &[SmolStr]) -> EvalResult<'a> {

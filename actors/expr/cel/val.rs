@@ -12,6 +12,7 @@ use syncline_model::value::{Entries, SmolStr, Value};
 
 use super::fault::EvalFault;
 use super::time::{Time, write_duration};
+use crate::trace;
 
 /// Approximate bytes per item of a list or map, in addition to its text.
 pub(super) const ITEM: usize = size_of::<Value>() + 16;
@@ -174,9 +175,13 @@ impl<'a> Val<'a> {
 
     /// Returns the value of a key; `None` if it is absent or this is not a map.
     pub(super) fn member(&self, name: &str) -> Option<Self> {
+        self.find_member(name, false)
+    }
+
+    fn find_member(&self, name: &str, is_computed: bool) -> Option<Self> {
         match self {
-            Self::Lent(value) => value.get(name).map(Self::Lent),
-            Self::Made(value) => value.get(name).cloned().map(Self::Made),
+            Self::Lent(value) => trace::get_member(value, name, is_computed).map(Self::Lent),
+            Self::Made(value) => trace::get_member(value, name, is_computed).cloned().map(Self::Made),
             Self::Map(entries) => entries.get(&MapKey::Text(name.into())).cloned(),
             _ => None,
         }
@@ -188,7 +193,7 @@ impl<'a> Val<'a> {
             return entries.get(&MapKey::of(key)?).cloned();
         }
         if let Some(name) = key.as_text() {
-            return self.member(name);
+            return self.find_member(name, true);
         }
         let index = usize::try_from(key.data()?.as_int()?).ok()?;
         match self {

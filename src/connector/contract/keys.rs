@@ -60,6 +60,7 @@ pub static CONNECTOR: KeyTable = KeyTable {
         ]),
         Key::optional("ordered", "`true`: calls of one record leave in the order of their decisions"),
         Key::optional("schema", "for a [database](../systems/databases.md#connecting) (`postgres://`, `mysql://`): the file in `databases/` that its statements are checked against"),
+        Key::optional("may_change", "members of its answers whose [changes](../guides/vendor-changes.md#turning-it-off) hold nothing, e.g. `[fax, address.city]`, or `all`"),
         Key::optional("response_max", "bytes of an answer that are read; 1 MiB by default"),
         Key::optional("link", "the address at which people see a document, e.g. `https://erp.example/orders/{id}` ([links](connectors.md#links))"),
         Key::optional("format", "the [format](#format) of all its operations").or_type("string").table(&FORMAT),

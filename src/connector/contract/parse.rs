@@ -137,6 +137,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     let subscribes =
         parse_subscriptions(fields.optional_entries("subscribes"), name.as_deref(), &team, &operations);
     let reconcile = super::reconcile::read(&mut fields);
+    let shapes = syncline_shapes::SystemShapes::parse(&mut fields, syncline_shapes::DocumentDoor::Answers);
     fields.finish();
     let name: Arc<str> = name?.into();
     let connector = ConnectorDef {
@@ -172,6 +173,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
         subscribes,
         reconcile,
         built_in: None,
+        shapes,
     };
     if let Setting::Plain(address) | Setting::Ref { default: Some(address), .. } = &connector.base_url
         && let Err(why) = connector.check_use(address)

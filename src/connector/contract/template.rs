@@ -391,6 +391,7 @@ impl FormulaTree {
         let Self::Optional(part) = self else { return self.eval(scope).map(Some) };
         let mut is_absent = false;
         part.visit_formulas(&mut |formula, _| {
+            syncline_expr::trace::note_reader(formula.expr());
             is_absent |= formula.expr().references().iter().any(|path| scope.lacks(path));
         });
         if is_absent {

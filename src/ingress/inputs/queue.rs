@@ -63,7 +63,7 @@ impl Ingress {
             for (event_type, mut step) in steps.map_err(|error| error.to_string())? {
                 // A broker may deliver a message again after any time.
                 let queue = match &mut step {
-                    IngressStep::Deliver(envelope) => {
+                    IngressStep::Deliver(envelope, _) => {
                         envelope.remember_ms = None;
                         envelope.subject.to_string()
                     }

@@ -406,7 +406,7 @@ impl Ingress {
             .map(|(event_type, mut step)| {
                 match &mut step {
                     // The file may come again at any time.
-                    IngressStep::Deliver(envelope) => envelope.remember_ms = None,
+                    IngressStep::Deliver(envelope, _) => envelope.remember_ms = None,
                     IngressStep::Keep(kept) => kept.reason = format!("{}: {}", file.name, kept.reason).into(),
                     IngressStep::Ignore => {}
                 }

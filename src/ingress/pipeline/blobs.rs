@@ -48,7 +48,7 @@ impl VerifiedRequest<'_> {
         let mut owners = Vec::with_capacity(steps.len());
         for (_, step) in &mut steps {
             match step {
-                IngressStep::Deliver(message) => {
+                IngressStep::Deliver(message, _) => {
                     owners.push((message.subject.region(), &mut message.evidence));
                 }
                 IngressStep::Keep(message) => owners.push((message.region.as_deref(), &mut message.evidence)),
@@ -64,7 +64,7 @@ impl VerifiedRequest<'_> {
     pub(crate) fn hold_foreign_references(&self, steps: &mut [(Arc<str>, IngressStep)], files: &[Blob]) {
         let is_foreign = |blob: &BlobRef| files.iter().all(|file| file.reference.hash != blob.hash);
         for (event_type, step) in steps {
-            if let IngressStep::Deliver(message) = &*step
+            if let IngressStep::Deliver(message, _) = &*step
                 && message.body.data().is_some_and(|data| BlobRef::find_all(data).iter().any(is_foreign))
             {
                 let kept = self.build_undeliverable(message.clone(), event_type, FOREIGN_REFERENCE, None);

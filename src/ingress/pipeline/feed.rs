@@ -123,7 +123,7 @@ impl Ingress {
                 request.hold_foreign_references(&mut planned, &[]);
             }
             for (event_type, mut step) in planned {
-                if let IngressStep::Deliver(envelope) = &mut step {
+                if let IngressStep::Deliver(envelope, _) = &mut step {
                     envelope.remember_ms = envelope.remember_ms.filter(|_| !piece.for_ever);
                 }
                 steps.push((place, event_type, step));
@@ -173,7 +173,7 @@ impl VerifiedRequest<'_> {
         let mut queues: BTreeMap<String, Vec<PlannedStep>> = BTreeMap::new();
         for step in steps {
             let queue = match &step.2 {
-                IngressStep::Deliver(envelope) => envelope.subject.to_string(),
+                IngressStep::Deliver(envelope, _) => envelope.subject.to_string(),
                 IngressStep::Keep(_) | IngressStep::Ignore => format!("{}", step.0),
             };
             queues.entry(queue).or_default().push(step);

@@ -344,7 +344,9 @@ pub(super) fn check_and_map_with(
     let version =
         check_schema(source, meaning, schemas, received, &about.clone().with("body", received.body), log)?;
     let lifted = apply_upcasts(meaning, schemas, received, version, &about)?;
-    let about = about.with("body", lifted.as_ref().unwrap_or(received.body));
+    let body = lifted.as_ref().unwrap_or(received.body);
+    syncline_shapes::note_document(body);
+    let about = about.with("body", body);
     check_rules(source, meaning, received.event_type, &about)?;
     let mut envelopes = Vec::with_capacity(meaning.send.len());
     let mut items = ItemTally::default();
@@ -512,6 +514,7 @@ fn evaluate_send(
         event_type: event_type.to_owned(),
         problem: describe_with_fix(&error, error.hint.as_deref()),
     })?;
+    send.data_type.iter().for_each(|kind| syncline_shapes::note_declared(&data, kind));
     let data = match &send.data_type {
         Some(kind) => kind.fit(&data).map_err(|misfit| GateError::Mapping {
             event_type: event_type.to_owned(),

@@ -15,6 +15,7 @@ use syncline_model::value::{Oddity, ParsedBody, Value};
 
 use super::gate::{GateError, ReceivedMessage, check_and_map_with, find_target};
 use super::quarantine::QuarantineReason;
+use super::shapes::{MessageAbsences, watch_mapping};
 use super::{IngressStep, IntakeStage, UNTYPED, VerifiedRequest, WebhookContext};
 use crate::drift::DriftLog;
 use crate::identify::{IdentifyError, ListElement, MessageIdentity, RawMessage};
@@ -167,23 +168,24 @@ impl VerifiedRequest<'_> {
             (event_type.clone(), IngressStep::Keep(QuarantinedMessage { meant_for, drift, ..kept }))
         };
         match self.interpret(identity, &event_type, (message, json), context) {
-            Ok((envelopes, None)) if envelopes.is_empty() => vec![(event_type, IngressStep::Ignore)],
-            Ok((envelopes, left_out)) => {
-                let deliver = |envelope| (event_type.clone(), IngressStep::Deliver(envelope));
+            Ok((envelopes, None, _)) if envelopes.is_empty() => vec![(event_type, IngressStep::Ignore)],
+            Ok((envelopes, left_out, absences)) => {
+                let deliver =
+                    |envelope| (event_type.clone(), IngressStep::Deliver(envelope, absences.clone()));
                 envelopes.into_iter().map(deliver).chain(left_out.map(keep)).collect()
             }
             Err(unread) => vec![keep(unread)],
         }
     }
 
-    /// Checks and maps a message. Returns its envelopes, and the reason if some of its items were left out.
+    /// Checks and maps a message. Returns its envelopes, the reason if some of its items were left out, and the members that it lacks.
     fn interpret(
         &self,
         identity: &MessageIdentity,
         event_type: &str,
         (message, json): (&RawMessage<'_>, Option<&Value>),
         context: &WebhookContext<'_>,
-    ) -> Result<(Vec<Envelope>, Option<QuarantineReason>), QuarantineReason> {
+    ) -> Result<(Vec<Envelope>, Option<QuarantineReason>, MessageAbsences), QuarantineReason> {
         let read = || match self.parse_message(message) {
             Ok(read) => {
                 self.record_oddities(event_type, &read.oddities);
@@ -211,15 +213,24 @@ impl VerifiedRequest<'_> {
         let unread = |why: &GateError| {
             QuarantineReason::from_gate_error(why, find_target(&self.receiver.source, &received))
         };
-        let understood = Budget::MESSAGE.enforce(|| {
-            check_and_map_with(&self.receiver.source, &self.ingress.schemas, &received, self.find_drift_log())
-        });
+        let source = &self.receiver.source;
+        let map = || {
+            Budget::MESSAGE.enforce(|| {
+                check_and_map_with(source, &self.ingress.schemas, &received, self.find_drift_log())
+            })
+        };
+        let watched = match self.stage {
+            IntakeStage::Probing => Ok((map(), None)),
+            _ => watch_mapping(source, event_type, (self.now, None), map),
+        };
+        let (understood, absences) =
+            watched.map_err(|reason| QuarantineReason::changed(reason, find_target(source, &received)))?;
         let understood = understood.map_err(|why| unread(&why))?;
         for (name, count) in understood.dropped.iter().filter(|_| self.stage != IntakeStage::Probing) {
             let items = format!("items `{name}` of {event_type}");
             self.ingress.ignored.add(&self.receiver.source.name, &items, *count);
         }
-        Ok((understood.envelopes, understood.left_out.as_ref().map(unread)))
+        Ok((understood.envelopes, understood.left_out.as_ref().map(unread), absences))
     }
 
     pub(super) fn content_type(&self) -> Option<Arc<str>> {

@@ -168,6 +168,11 @@ impl QuarantineReason {
         Self { class: "schema", reason, drift: Value::Null, meant_for: "".into() }
     }
 
+    pub(super) fn changed(reason: String, meant_for: Option<EntityId>) -> Self {
+        let meant_for = meant_for.map(|entity| entity.to_string().into()).unwrap_or_default();
+        Self { class: super::shapes::CHANGED, reason, drift: Value::Null, meant_for }
+    }
+
     pub(super) fn from_gate_error(why: &GateError, meant_for: Option<EntityId>) -> Self {
         let drift = match why {
             GateError::Schema { drift, .. } => Value::list(drift.iter().map(SchemaDrift::to_value)),

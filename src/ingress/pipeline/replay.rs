@@ -15,6 +15,7 @@ use syncline_model::builtin::letter::check_external_id;
 use syncline_model::envelope::{Envelope, Evidence};
 use syncline_model::id::EntityId;
 use syncline_model::people::sender;
+use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 use super::feed::COLUMNS_HEADER;
@@ -22,6 +23,7 @@ use super::gate::{ReceivedMessage, check_and_map};
 use super::receiver::SourceReceiver;
 use super::rejected::describe_unheard;
 use super::reused_id::split_id;
+use super::shapes::watch_mapping;
 use crate::Ingress;
 use crate::identify::{ListElement, MessageIdentity, RawMessage};
 
@@ -76,6 +78,24 @@ impl Ingress {
     /// Delivers a quarantined message if it is understood now, and returns the answer of each entity. If any part is still not
     /// understood, nothing is delivered.
     pub async fn replay(&self, kept: &ReplayInput<'_>) -> Result<Vec<(EntityId, Reply)>, ReplayError> {
+        self.replay_since(kept, None).await.map(Option::unwrap_or_default)
+    }
+
+    /// Does the same for a message that has waited `since` then for a change of its system. Returns `None` if it must go on waiting.
+    #[doc(hidden)]
+    pub async fn replay_held(
+        &self,
+        kept: &ReplayInput<'_>,
+        since: Timestamp,
+    ) -> Result<Option<Vec<(EntityId, Reply)>>, ReplayError> {
+        self.replay_since(kept, Some(since)).await
+    }
+
+    async fn replay_since(
+        &self,
+        kept: &ReplayInput<'_>,
+        held_since: Option<Timestamp>,
+    ) -> Result<Option<Vec<(EntityId, Reply)>>, ReplayError> {
         let not_understood = |problem: String| ReplayError::NotUnderstood(problem);
         let source = sender::system(kept.source);
         let receiver = self.receivers.get(source);
@@ -91,7 +111,7 @@ impl Ingress {
         let bytes = &*kept.evidence.body.0;
         let (format, _) = receiver.source.evidence_format(kept.evidence);
         if format.has_statements() {
-            return Box::pin(self.replay_statements(receiver, kept, &headers)).await;
+            return Box::pin(self.replay_statements(receiver, kept, &headers)).await.map(Some);
         }
         let (read, files) = match format.detach(bytes, bytes.len(), kept.evidence.content_type.as_deref()) {
             Ok((read, files)) => (Ok(read), files),
@@ -125,15 +145,46 @@ impl Ingress {
             let hash = hex::encode(Sha256::digest(message.raw));
             let (id, dedupe) = identity.map_or((&hash, &hash), |identity| (&identity.id, &identity.dedupe));
             let event_type = identity.ok().and_then(|identity| identity.event_type.as_deref());
-            envelopes.extend(
-                self.interpret(receiver, kept, (id, dedupe), event_type, message).map_err(not_understood)?,
-            );
+            let map = || self.interpret(receiver, kept, (id, dedupe), event_type, message);
+            // A person who retries a message has decided about it.
+            let watched = match held_since {
+                Some(_) => watch_mapping(
+                    &receiver.source,
+                    event_type.unwrap_or(super::UNTYPED),
+                    (self.clock.now(), held_since),
+                    map,
+                ),
+                None => Ok((map(), None)),
+            };
+            let Ok((mapped, absences)) = watched else { return Ok(None) };
+            for envelope in mapped.map_err(not_understood)? {
+                if let Some(absences) = &absences
+                    && self
+                        .find_clearing(&receiver.source, (&envelope, absences), held_since)
+                        .await?
+                        .is_some()
+                {
+                    return Ok(None);
+                }
+                envelopes.push(envelope);
+            }
         }
         self.store_replayed_blobs(kept.region, &mut envelopes, files).await?;
+        let keeps_ids = has_assigned_id || !receiver.source.sends;
+        self.deliver_replayed(receiver, envelopes, keeps_ids, is_other).await.map(Some)
+    }
+
+    async fn deliver_replayed(
+        &self,
+        receiver: &SourceReceiver,
+        envelopes: Vec<Envelope>,
+        keeps_ids: bool,
+        is_other: bool,
+    ) -> Result<Vec<(EntityId, Reply)>, ReplayError> {
         let (mut replies, mut rejected) = (Vec::with_capacity(envelopes.len()), None);
         for mut envelope in envelopes {
             // A file may be uploaded and a queue delivered again at any time, so their ids must not expire.
-            envelope.remember_ms = envelope.remember_ms.filter(|_| !has_assigned_id && receiver.source.sends);
+            envelope.remember_ms = envelope.remember_ms.filter(|_| !keeps_ids);
             check_external_id(&envelope.id).map_err(DeliverError::from)?;
             let mut reply = self.deliver_again(&envelope).await?;
             if !receiver.source.preset.format.has_statements()

@@ -178,7 +178,7 @@ impl VerifiedRequest<'_> {
                 MessageIdentity { id: id.clone(), event_type: Some(SETTLED.to_owned()), dedupe: id };
             let mut steps = self.plan_whole(&RawMessage::whole(body.to_json().as_bytes(), Ok(identity)));
             for (_, step) in &mut steps {
-                let IngressStep::Deliver(message) = step else { continue };
+                let IngressStep::Deliver(message, _) = step else { continue };
                 // A file may come again at any time.
                 message.remember_ms = None;
                 if let LineSink::Upload(upload) = sink
@@ -223,7 +223,7 @@ impl VerifiedRequest<'_> {
             Value::map([("statements", Value::list([statement.to_value(vec![line.clone()])]))]).to_json();
         let mut steps = self.prepare_with_files(&json.into(), &[]).await?;
         for (event_type, step) in &mut steps {
-            let IngressStep::Deliver(message) = step else { continue };
+            let IngressStep::Deliver(message, _) = step else { continue };
             // A statement may come again at any time.
             message.remember_ms = None;
             let why = match (&repeated, line.get("doubt").and_then(Value::as_text)) {
@@ -298,7 +298,7 @@ impl Ingress {
         })?;
         let mut replies = Vec::new();
         for (event_type, step) in request.plan_file(&file).await? {
-            if let IngressStep::Deliver(message) = step {
+            if let IngressStep::Deliver(message, _) = step {
                 let subject = message.subject.clone();
                 let reply = self.entities.deliver(message.clone(), Priority::OUTSIDE).await?;
                 if let Some(why) = super::rejected::describe_unheard(&message, &reply.answer) {

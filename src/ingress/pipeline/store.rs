@@ -16,6 +16,7 @@ use syncline_model::people::ActionKind;
 
 use super::fate::Fate;
 use super::rejected::describe_unheard;
+use super::shapes::CHANGED;
 use super::{IngressStep, IntakeStage, VerifiedRequest};
 use crate::to_problem;
 
@@ -68,6 +69,24 @@ impl VerifiedRequest<'_> {
         step: IngressStep,
         id: Option<&str>,
     ) -> Result<(Fate, Option<String>), DeliverError> {
+        let step = match step {
+            IngressStep::Deliver(envelope, Some(absences)) => {
+                match Box::pin(self.ingress.find_clearing(
+                    &self.receiver.source,
+                    (&envelope, &absences),
+                    None,
+                ))
+                .await?
+                {
+                    Some(reason) => IngressStep::Keep(QuarantinedMessage {
+                        class: CHANGED,
+                        ..self.build_undeliverable(envelope, &event_type, &reason, id)
+                    }),
+                    None => IngressStep::Deliver(envelope, None),
+                }
+            }
+            step => step,
+        };
         let why;
         let (outcome, reply) = match step {
             IngressStep::Ignore => {
@@ -78,7 +97,7 @@ impl VerifiedRequest<'_> {
                 why = Some(message.reason.to_string());
                 ("quarantined", Box::pin(self.keep_apart(message)).await)
             }
-            IngressStep::Deliver(envelope) => {
+            IngressStep::Deliver(envelope, _) => {
                 if let Some(refused) = self.find_denial(&envelope).await? {
                     return Ok((Fate::Rejected, Some(refused)));
                 }
@@ -183,7 +202,7 @@ fn count_distinct(steps: &[(Arc<str>, IngressStep)]) -> usize {
     let first = steps.iter().take(CONCURRENT_MAX);
     first
         .take_while(|(_, step)| match step {
-            IngressStep::Deliver(message) => seen.insert(&message.subject),
+            IngressStep::Deliver(message, _) => seen.insert(&message.subject),
             IngressStep::Keep(_) | IngressStep::Ignore => true,
         })
         .count()

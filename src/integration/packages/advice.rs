@@ -20,8 +20,8 @@ const SOURCES: &str = "sources";
 
 /// The keys that `company.yaml` can override and that messages name, by its section for them.
 const KEYS: [(&str, &str); 2] = [
-    (CONNECTORS, "allow_private auth base_url breaker insecure limits response_max retry timeout"),
-    (SOURCES, "batch body_max format identify secrets verify watch"),
+    (CONNECTORS, "allow_private auth base_url breaker insecure limits may_change response_max retry timeout"),
+    (SOURCES, "batch body_max format identify may_change secrets verify watch"),
 ];
 
 /// The words after which a quoted key is meant as one. Elsewhere it may be a step, or a member of somebody's data.

@@ -18,6 +18,7 @@ use syncline_tasks::polls::{PollScheduler, PollSource};
 use syncline_tasks::queues::QueueConsumers;
 use syncline_tasks::reconcile::{ReconcilePlan, Reconciler};
 use syncline_tasks::results::ResultRouter;
+use syncline_tasks::shapes::{ShapeWatch, WatchedSystems};
 use syncline_tasks::sync::{SyncedProcess, Syncer};
 use syncline_tasks::tie_out::TieOutRunner;
 
@@ -30,6 +31,7 @@ pub(crate) struct BackgroundTasks {
     pub(crate) tie_outs: Arc<TieOutRunner>,
     pub(crate) balance: Arc<BalanceChecker>,
     pub(crate) polls: PollScheduler,
+    shapes: ShapeWatch,
 }
 
 /// The schedules and owners of an integration, copied before its parts are moved to their components.
@@ -38,6 +40,7 @@ pub(crate) struct Schedules {
     plans: Vec<ReconcilePlan>,
     polled: Vec<PollSource>,
     synced: Vec<SyncedProcess>,
+    watched: WatchedSystems,
     owners: BTreeMap<String, String>,
     tie_outs: Vec<TieOutPlan>,
     /// The addresses of the systems that tie-outs read.
@@ -57,6 +60,7 @@ impl Schedules {
             plans: Reconciler::list_plans(integration.connectors.values()),
             polled: PollScheduler::list(integration),
             synced: SyncedProcess::list(integration),
+            watched: WatchedSystems::of(integration),
             owners: sources.map(|source| (source.name.to_string(), source.owner.team.to_string())).collect(),
         }
     }
@@ -87,13 +91,16 @@ impl BackgroundTasks {
                 schedules.tie_outs,
                 schedules.addresses,
             )),
+            shapes: ShapeWatch::open(schedules.watched, router, journal, clock).await?,
             balance: BalanceChecker::open(router, journal, clock, schedules.owners, acknowledged).await?,
         })
     }
 
     /// Starts the background tasks.
     pub(crate) fn start(self, ingress: &Arc<Ingress>, queues: QueueConsumers, tasks: &TaskSet) {
-        let Self { results, reconciler, syncer, tie_outs, balance, polls } = self;
+        let Self { results, reconciler, syncer, tie_outs, balance, polls, shapes } = self;
+        let dispatcher = queues.dispatcher.clone();
+        tasks.spawn("shapes", |stop| shapes.run(ingress.clone(), dispatcher, stop));
         let _ = results.ingress.set(ingress.clone());
         let _ = results.reconciler.set(reconciler.clone());
         let _ = results.syncer.set(syncer.clone());

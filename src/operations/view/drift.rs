@@ -6,6 +6,7 @@ use syncline_actors::outbox::ExceptionRow;
 use syncline_actors::value::Value;
 use syncline_api::DriftInfo;
 use syncline_ingress::drift::{DriftKey, DriftRecord};
+use syncline_shapes::ShapeChange;
 
 /// Maximum number of entities listed for one kind of drift.
 const ENTITIES_MAX: usize = 20;
@@ -43,6 +44,21 @@ impl DriftReportBuilder {
                 drift.entities.push(entity);
             }
         }
+    }
+
+    /// Adds a change in the shape of a system's messages or answers.
+    pub(crate) fn add_change(&mut self, system: &str, change: ShapeChange) {
+        let pointer = format!("/{}", change.path.replace('.', "/"));
+        let drift = self.entry((system.to_owned(), change.stream, change.kind.to_owned(), pointer));
+        drift.said = if drift.said.is_empty() {
+            change.sentence
+        } else {
+            format!("{}; {}", drift.said, change.sentence)
+        };
+        drift.count += u64::from(change.documents.max(1));
+        drift.held += u64::from(change.documents);
+        drift.waiting += u64::from(if change.is_holding { change.documents } else { 0 });
+        drift.first.get_or_insert_with(|| change.since.to_string());
     }
 
     /// Returns all entries, sorted by place.

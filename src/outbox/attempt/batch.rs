@@ -18,8 +18,10 @@ use syncline_connector::classify::{
 use syncline_connector::client::RequestError;
 use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_model::time::Timestamp;
+use syncline_shapes::ReadLog;
 
 use super::review::MadeCall;
+use super::shapes::AnswerReading;
 use super::spans;
 use crate::batch::NextCall;
 use crate::context::ConnectorContext;
@@ -237,17 +239,29 @@ impl ConnectorContext {
     /// Handles a member's own answer, or the lack of one. A read without an answer goes again in a batch of `size`.
     async fn take_part(
         &self,
-        member: BatchMember,
+        mut member: BatchMember,
         own: Result<WireResponse, String>,
         size: usize,
         exchange: BatchExchange<'_>,
     ) -> StepReport {
-        let BatchMember { call, key, attempts, .. } = &member;
+        let BatchMember { work, call, key, attempts, .. } = &mut member;
+        let mut own_reads = ReadLog::default();
+        let (step, reads) = match work.steps.as_deref_mut() {
+            Some(running) => (&*running.call.path, &mut running.reads),
+            None => ("", &mut own_reads),
+        };
+        let place = (&work.row, step, call.as_probe().is_some());
         let about =
             AnsweredEffect { input: &call.input, key, attempts: *attempts, now: self.deps.clock.now() };
         let verdict = match (&own, call.as_probe()) {
-            (Ok(own), Some(probe)) => MemberVerdict::Probe(classify_probe(probe, own, &about)),
-            (Ok(own), None) => MemberVerdict::Call(classify(&call.operation, own, &about)),
+            (Ok(own), Some(probe)) => {
+                MemberVerdict::Probe(
+                    self.trace_answer(place, own.status, reads, || classify_probe(probe, own, &about)),
+                )
+            }
+            (Ok(own), None) => MemberVerdict::Call(
+                self.trace_answer(place, own.status, reads, || classify(&call.operation, own, &about)),
+            ),
             (Err(_), _) if !call.is_write() => return regroup(member.work, size, Some(true)),
             (Err(why), _) => MemberVerdict::Call(AttemptResult::Retry(RetryAdvice {
                 uncertain: true,
@@ -257,6 +271,14 @@ impl ConnectorContext {
                 detail: clip(&format!("the answer to its batch does not tell: {why}")),
             })),
         };
+        let reading = match &verdict {
+            MemberVerdict::Call(result) => AnswerReading::of_attempt(result),
+            MemberVerdict::Probe(result) => AnswerReading::of_probe(result),
+        };
+        let (work, whole) = (&member.work, &member.call.whole);
+        if let Some(held) = self.hold_if_changed(work, whole, &mut own_reads, reading, !whole.is_read).await {
+            return held;
+        }
         let answer = own.as_ref().unwrap_or(exchange.answer);
         self.conclude_member(member, verdict, BatchExchange { answer, ..exchange }).await
     }

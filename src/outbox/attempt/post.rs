@@ -79,6 +79,7 @@ pub(crate) fn contract() -> ConnectorDef {
         subscribes: std::collections::BTreeMap::new(),
         reconcile: Vec::new(),
         built_in: Some(Arc::new(operation())),
+        shapes: Arc::default(),
     }
 }
 

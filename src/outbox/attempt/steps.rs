@@ -17,8 +17,10 @@ use syncline_model::envelope::OutcomeClass;
 use syncline_model::outbox::AttemptProgress;
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
+use syncline_shapes::ReadLog;
 
 use super::review::MadeCall;
+use super::shapes::{AnswerReading, find_result};
 use crate::context::ConnectorContext;
 use crate::shards::ShardView as _;
 use crate::watch::Sighting;
@@ -51,7 +53,7 @@ impl ConnectorContext {
         &self,
         work: PendingEffect,
         whole: &OperationDef,
-        running: Box<RunningSteps>,
+        mut running: Box<RunningSteps>,
     ) -> StepReport {
         let StepCall { operation, input, path, .. } = running.call.clone();
         let probe = operation.probe.as_ref().filter(|_| running.must_probe);
@@ -97,11 +99,14 @@ impl ConnectorContext {
             }
         };
         let about = AnsweredEffect { input: &input, key: &key, attempts, now: self.deps.clock.now() };
+        let (call, reads) = ((&work.row, &*path, probe.is_some()), &mut running.reads);
         let result = if let Some(probe) = probe {
-            let found = classify_probe(probe, &answer, &about);
+            let found =
+                self.trace_answer(call, answer.status, reads, || classify_probe(probe, &answer, &about));
             self.review_probe(&work, made(started_at), &answer, found).into_attempt()
         } else {
-            let result = classify(&operation, &answer, &about);
+            let result =
+                self.trace_answer(call, answer.status, reads, || classify(&operation, &answer, &about));
             Some(self.review_answer(&work, made(started_at), &answer, result))
         };
         self.conclude_step(work, whole, running, result, (&answer, token, started_at)).await
@@ -120,6 +125,15 @@ impl ConnectorContext {
         let is_probe = running.must_probe && operation.probe.is_some();
         let (writes, before) = (!is_probe && !operation.is_read, work.row.progress.uncertain);
         let is_unreadable = matches!(result, Some(AttemptResult::Unreadable { .. }));
+        // A result is judged below, when the steps have read it.
+        if !matches!(result, Some(AttemptResult::Ok { .. })) {
+            let reading = result.as_ref().map_or(AnswerReading::Mapped(None), AnswerReading::of_attempt);
+            if let Some(held) =
+                self.hold_if_changed(&work, whole, &mut running.reads, reading, before || writes).await
+            {
+                return held;
+            }
+        }
         let answered = match result {
             None if work.is_looking() => {
                 let ended = StepResult::Sighted(Sighting::Absent(describe_undone(&running.run, &path)));
@@ -168,7 +182,21 @@ impl ConnectorContext {
                 return report;
             }
         };
-        let mut ended = self.take_answer(&work, *running, answered);
+        let mut reads = std::mem::take(&mut running.reads);
+        let take = || self.take_answer(&work, *running, answered);
+        let mut ended = if reads.documents.is_empty() { take() } else { reads.trace(None, take) };
+        let reading = match (find_result(&ended), &ended) {
+            (None, StepResult::Settled(_)) => AnswerReading::Unmapped,
+            (result, _) => AnswerReading::Mapped(result),
+        };
+        if let Some(held) =
+            self.hold_if_changed(&work, whole, &mut reads, reading, work.row.progress.uncertain).await
+        {
+            return held;
+        }
+        if let StepResult::Next(PendingEffect { steps: Some(next), .. }) = &mut ended {
+            next.reads = reads;
+        }
         if is_unreadable && let StepResult::Settled(outcome) = &mut ended {
             outcome.result = Value::Null; // The system has not refused anything.
         }
@@ -268,7 +296,13 @@ fn follow_watched_turn(
         match turn {
             StepTurn::Call(call) if call.operation.is_read || call.operation.probe.is_some() => {
                 let must_probe = !call.operation.is_read;
-                return Ok(Box::new(RunningSteps { run, call, is_repeat: true, must_probe }));
+                return Ok(Box::new(RunningSteps {
+                    run,
+                    call,
+                    is_repeat: true,
+                    must_probe,
+                    reads: ReadLog::default(),
+                }));
             }
             StepTurn::Call(call) if run.is_known_undone() => {
                 break Sighting::Absent(describe_undone(&run, &call.path));
@@ -303,7 +337,13 @@ fn follow_turn(
     let (class, result, detail) = match turn {
         StepTurn::Call(call) => {
             let must_probe = is_repeat || call.operation.ask_first;
-            return Ok(Box::new(RunningSteps { run, call, is_repeat, must_probe }));
+            return Ok(Box::new(RunningSteps {
+                run,
+                call,
+                is_repeat,
+                must_probe,
+                reads: ReadLog::default(),
+            }));
         }
         StepTurn::Done(result) => (OutcomeClass::Ok, result, String::new()),
         // A refusal says that nothing was applied, so one after a write is a dead letter: its retry keeps the key, and an undo waits for it.

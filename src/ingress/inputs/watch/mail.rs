@@ -129,7 +129,7 @@ impl Ingress {
             heads.push(headers);
             for (event_type, step) in steps {
                 let queue = match &step {
-                    IngressStep::Deliver(envelope) => envelope.subject.to_string(),
+                    IngressStep::Deliver(envelope, _) => envelope.subject.to_string(),
                     IngressStep::Keep(_) | IngressStep::Ignore => place.to_string(),
                 };
                 queues.entry(queue).or_default().push((place, event_type, step));

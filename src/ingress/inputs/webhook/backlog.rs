@@ -57,7 +57,7 @@ impl IntakeReader for Ingress {
         {
             for (event_type, step) in planned {
                 let entity = match &step {
-                    IngressStep::Deliver(message) => Some(message.subject.clone()),
+                    IngressStep::Deliver(message, _) => Some(message.subject.clone()),
                     IngressStep::Keep(message) => message.entity().ok(),
                     IngressStep::Ignore => {
                         verified.count_ignored(&event_type);

@@ -203,7 +203,7 @@ impl VerifiedRequest<'_> {
         let probe = VerifiedRequest { sender, verified, stage: IntakeStage::Probing, ..*self };
         let steps = self.receiver.turns.run(|| probe.plan(body)).await;
         steps.iter().all(|(_, step)| match step {
-            IngressStep::Deliver(message) => {
+            IngressStep::Deliver(message, _) => {
                 message.subject.region().is_none_or(|bound| Some(bound) == region)
             }
             IngressStep::Keep(_) | IngressStep::Ignore => true,

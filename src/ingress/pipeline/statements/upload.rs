@@ -84,7 +84,7 @@ impl UploadedLines {
                     .map(|name| shown.get(name).map(Value::to_plain_text).unwrap_or_default());
             let (fate, record, why) =
                 match steps.iter().map(|(_, step)| step).find(|step| !matches!(step, IngressStep::Ignore)) {
-                    Some(IngressStep::Deliver(message)) => {
+                    Some(IngressStep::Deliver(message, _)) => {
                         let is_new = self.new_ids.contains(&id);
                         (
                             if is_new { LineFate::UnderWay } else { LineFate::Known },

@@ -1,0 +1,391 @@
+//! Notes which members of another system's document expressions read, while they read them.
+//!
+//! The text of an expression does not tell: members are read through functions, steps and computed names. A document's maps are shared,
+//! so they are recognized by their addresses wherever they travel. Only what is read is visited. The log belongs to the thread, like the
+//! budget, so nothing between its owner and the evaluator has to know it.
+
+use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
+use std::hash::{BuildHasherDefault, Hasher};
+use std::sync::Arc;
+
+use syncline_model::definitions::DataType;
+use syncline_model::value::{Entries, SmolStr, Value};
+
+use crate::Expr;
+
+/// The name of the member that stands for all items of a list.
+pub const ITEMS: &str = "*";
+
+/// Maximum number of different members that are noted of one document.
+const MEMBERS_MAX: usize = 512;
+
+/// Maximum number of different values that are noted of one member.
+const VALUES_MAX: usize = 8;
+
+const NONE: u16 = u16::MAX;
+
+thread_local! {
+    static IS_ON: Cell<bool> = const { Cell::new(false) };
+    static LOG: RefCell<ReadLog> = RefCell::default();
+}
+
+/// A set of the kinds of values.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct ValueKinds(pub u8);
+
+impl ValueKinds {
+    /// Null, false, zero, and empty texts, lists and maps. Systems write any of them for "nothing", whatever the member's type is.
+    pub const EMPTY: Self = Self(1);
+    /// True.
+    pub const BOOL: Self = Self(2);
+    /// A number.
+    pub const NUMBER: Self = Self(4);
+    /// A text such as `12.50`.
+    pub const NUMERIC_TEXT: Self = Self(8);
+    /// Any other text.
+    pub const TEXT: Self = Self(16);
+    /// A list.
+    pub const LIST: Self = Self(32);
+    /// A map.
+    pub const MAP: Self = Self(64);
+
+    /// Returns the kind of a value.
+    pub fn of(value: &Value) -> Self {
+        let is_numeric = |text: &str| text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'.' | b'-'));
+        match value {
+            Value::Bool(true) => Self::BOOL,
+            Value::Int(int) if *int != 0 => Self::NUMBER,
+            Value::Decimal(decimal) if !decimal.is_zero() => Self::NUMBER,
+            Value::Digits(_) => Self::NUMBER,
+            Value::Text(text) if text.is_empty() => Self::EMPTY,
+            Value::Text(text) if is_numeric(text) => Self::NUMERIC_TEXT,
+            Value::Text(_) => Self::TEXT,
+            Value::List(items) if !items.is_empty() => Self::LIST,
+            Value::Map(entries) if !entries.is_empty() => Self::MAP,
+            _ => Self::EMPTY,
+        }
+    }
+
+    /// Returns the kinds of both.
+    #[must_use]
+    pub const fn and(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+
+    /// Returns those that `other` does not have.
+    #[must_use]
+    pub const fn without(self, other: Self) -> Self {
+        Self(self.0 & !other.0)
+    }
+
+    /// Returns true if it has one of `other`.
+    pub const fn has(self, other: Self) -> bool {
+        self.0 & other.0 != 0
+    }
+}
+
+/// A text of a document that an expression has compared with texts of its own.
+#[derive(Debug, Clone)]
+pub struct ComparedValue {
+    /// The text.
+    pub text: SmolStr,
+    /// True if it was one of them.
+    pub is_named: bool,
+    /// The one from which it differs only in letter case and separators.
+    pub near: Option<SmolStr>,
+}
+
+/// The reads of one member, over all items of the lists around it.
+#[derive(Debug, Clone, Default)]
+pub struct MemberRead {
+    /// The index of the member that it is in. The document itself has the index 0.
+    pub parent: usize,
+    /// Its name, or [`ITEMS`].
+    pub name: SmolStr,
+    /// The number of reads that have found it.
+    pub present: u32,
+    /// The kinds of its values.
+    pub kinds: ValueKinds,
+    /// The first map that lacked it.
+    pub lacking: Option<Arc<Entries>>,
+    /// The number of its values that are maps, and the first of them.
+    pub maps: (u32, Option<Arc<Entries>>),
+    /// Those of its values that were compared.
+    pub values: Vec<ComparedValue>,
+    /// The first expression that has read it.
+    pub reader: Option<Expr>,
+    /// Set by the log's owner once it has counted the member.
+    pub is_counted: bool,
+    first_child: u16,
+    next_sibling: u16,
+    /// The address of the map in which it was last read, and its value there if that is a text.
+    last: (usize, Option<SmolStr>),
+}
+
+/// The reads of one document.
+#[derive(Debug, Clone)]
+pub struct DocumentReads {
+    /// The name of the documents that are like it.
+    pub stream: Arc<str>,
+    /// Its members, each after the one that it is in.
+    pub members: Vec<MemberRead>,
+    /// A hash of the values that were read. Two documents with the same one are the same record, as far as the mapping can tell.
+    pub fingerprint: u64,
+    /// True if something was read since the log's owner has last cleared this.
+    pub is_fresh: bool,
+}
+
+/// The reads of some documents.
+#[derive(Debug, Clone, Default)]
+pub struct ReadLog {
+    /// The documents, in the order of their arrival.
+    pub documents: Vec<DocumentReads>,
+    /// The document and the member of each map, by its address.
+    maps: HashMap<usize, (usize, u16), BuildHasherDefault<AddressHasher>>,
+    /// Keeps those addresses from being used again.
+    kept: Vec<Value>,
+    /// The stream of the next document.
+    expected: Option<Arc<str>>,
+    reader: Option<Expr>,
+    /// The document that was read last.
+    last: usize,
+}
+
+#[derive(Default)]
+struct AddressHasher(u64);
+
+impl Hasher for AddressHasher {
+    fn write(&mut self, _: &[u8]) {
+        unreachable!("only addresses are hashed");
+    }
+
+    fn write_usize(&mut self, address: usize) {
+        self.0 = mix(0, address as u64);
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
+
+fn mix(hash: u64, part: u64) -> u64 {
+    (hash ^ part).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(26)
+}
+
+/// Hashes a text quickly, by its length and its ends. The result is the same in every release.
+pub fn hash_text(text: &str) -> u64 {
+    let bytes = text.as_bytes();
+    match (bytes.first_chunk(), bytes.last_chunk()) {
+        (Some(first), Some(last)) => {
+            mix(mix(bytes.len() as u64, u64::from_le_bytes(*first)), u64::from_le_bytes(*last))
+        }
+        _ => mix(mix(0, bytes.iter().fold(1, |all, byte| all << 8 | u64::from(*byte))), 0),
+    }
+}
+
+/// Gives the log back to its owner, also after a panic.
+struct TraceGuard<'l>(&'l mut ReadLog);
+
+impl Drop for TraceGuard<'_> {
+    fn drop(&mut self) {
+        IS_ON.set(false);
+        LOG.with_borrow_mut(|log| std::mem::swap(log, self.0));
+    }
+}
+
+impl ReadLog {
+    /// Runs `work`, and notes what it reads. The first document that it passes to [`note_document`] belongs to `stream`.
+    pub fn trace<T>(&mut self, stream: Option<Arc<str>>, work: impl FnOnce() -> T) -> T {
+        debug_assert!(!IS_ON.get(), "traces are not nested");
+        self.expected = stream;
+        LOG.with_borrow_mut(|log| std::mem::swap(log, self));
+        IS_ON.set(true);
+        let _guard = TraceGuard(self);
+        work()
+    }
+
+    fn find(&self, value: &Value) -> Option<(usize, u16)> {
+        let Value::Map(entries) = value else { return None };
+        self.maps.get(&Arc::as_ptr(entries).addr()).copied()
+    }
+
+    /// Returns the index of a member, which is added if it is new and `is_wanted`.
+    fn find_member(
+        &mut self,
+        (document, parent): (usize, u16),
+        name: &str,
+        is_wanted: impl FnOnce(Option<&Expr>) -> bool,
+    ) -> Option<u16> {
+        let members = &mut self.documents[document].members;
+        let first = members[usize::from(parent)].first_child;
+        let mut at = first;
+        while at != NONE {
+            if members[usize::from(at)].name == name {
+                return Some(at);
+            }
+            at = members[usize::from(at)].next_sibling;
+        }
+        let at = u16::try_from(members.len()).ok().filter(|_| members.len() < MEMBERS_MAX)?;
+        if !is_wanted(self.reader.as_ref()) {
+            return None;
+        }
+        members[usize::from(parent)].first_child = at;
+        members.push(MemberRead {
+            parent: parent.into(),
+            name: name.into(),
+            reader: self.reader.clone(),
+            first_child: NONE,
+            next_sibling: first,
+            ..MemberRead::default()
+        });
+        Some(at)
+    }
+
+    /// Recognizes the maps of a member's value from now on.
+    fn add_maps(&mut self, (document, member): (usize, u16), value: &Value) {
+        match value {
+            Value::Map(entries) => {
+                if self.maps.insert(Arc::as_ptr(entries).addr(), (document, member)).is_none() {
+                    let (count, first) = &mut self.documents[document].members[usize::from(member)].maps;
+                    *count += 1;
+                    first.get_or_insert_with(|| entries.clone());
+                }
+            }
+            Value::List(items) if matches!(items.first(), Some(Value::Map(_) | Value::List(_))) => {
+                let Some(at) = self.find_member((document, member), ITEMS, |_| true) else { return };
+                items.iter().for_each(|item| self.add_maps((document, at), item));
+            }
+            _ => {}
+        }
+    }
+
+    fn note_read(&mut self, of: &Value, name: &str, found: Option<&Value>, is_computed: bool) {
+        let (Value::Map(entries), Some(place)) = (of, self.find(of)) else { return };
+        // A computed name may come from the document, and then be anybody's data.
+        let is_ours = |reader: Option<&Expr>| !is_computed || reader.is_some_and(|expr| expr.mentions(name));
+        let Some(at) = self.find_member(place, name, is_ours) else { return };
+        self.last = place.0;
+        let DocumentReads { members, fingerprint, is_fresh, .. } = &mut self.documents[place.0];
+        let (member, address) = (&mut members[usize::from(at)], Arc::as_ptr(entries).addr());
+        if member.last.0 == address {
+            return;
+        }
+        (member.last, *is_fresh) = ((address, None), true);
+        let Some(value) = found else {
+            member.lacking.get_or_insert_with(|| entries.clone());
+            return;
+        };
+        member.present += 1;
+        member.kinds = member.kinds.and(ValueKinds::of(value));
+        match value {
+            Value::Text(text) => {
+                *fingerprint = mix(*fingerprint, hash_text(text));
+                member.last.1 = Some(text.clone());
+            }
+            Value::Int(int) => *fingerprint = mix(*fingerprint, int.cast_unsigned()),
+            Value::Map(_) | Value::List(_) => self.add_maps((place.0, at), value),
+            _ => {}
+        }
+    }
+
+    fn note_comparison<'t>(&mut self, text: &str, literals: impl Iterator<Item = &'t str> + Clone) {
+        let Some(DocumentReads { members, is_fresh, .. }) = self.documents.get_mut(self.last) else { return };
+        let Some(member) = members.iter_mut().rev().find(|one| one.last.1.as_deref() == Some(text)) else {
+            return;
+        };
+        let at = member.values.iter().position(|known| known.text == text).unwrap_or(member.values.len());
+        if at == member.values.len() && at < VALUES_MAX {
+            member.values.push(ComparedValue { text: text.into(), is_named: false, near: None });
+            *is_fresh = true;
+        }
+        let Some(value) = member.values.get_mut(at).filter(|value| !value.is_named) else { return };
+        value.is_named = literals.clone().any(|literal| literal == text);
+        if !value.is_named && value.near.is_none() {
+            let is_near = |literal: &&str| list_letters(literal).eq(list_letters(text));
+            value.near = { literals }.find(is_near).map(SmolStr::from);
+        }
+    }
+}
+
+/// Returns the letters and digits of a name in lower case, so that `taxId` equals `tax_id`.
+pub fn list_letters(name: &str) -> impl Iterator<Item = u8> {
+    name.bytes()
+        .filter(|byte| !byte.is_ascii_punctuation() && *byte != b' ')
+        .map(|byte| byte.to_ascii_lowercase())
+}
+
+/// Returns true while a log is kept.
+#[inline]
+pub(crate) fn is_on() -> bool {
+    IS_ON.get()
+}
+
+/// Begins to note the reads of a document, if a log expects one.
+pub fn note_document(document: &Value) {
+    if !is_on() {
+        return;
+    }
+    LOG.with_borrow_mut(|log| {
+        let Some(stream) = log.expected.take() else { return };
+        let mut members = Vec::with_capacity(12);
+        members.push(MemberRead { first_child: NONE, next_sibling: NONE, ..MemberRead::default() });
+        log.documents.push(DocumentReads { stream, members, fingerprint: 0, is_fresh: false });
+        log.kept.push(document.clone());
+        log.add_maps((log.documents.len() - 1, 0), document);
+    });
+}
+
+/// Names the expression that reads from now on.
+#[inline]
+pub fn note_reader(expr: &Expr) {
+    if is_on() {
+        LOG.with_borrow_mut(|log| log.reader = Some(expr.clone()));
+    }
+}
+
+/// Returns a member of a value, and notes the read.
+#[inline]
+pub(crate) fn get_member<'v>(of: &'v Value, name: &str, is_computed: bool) -> Option<&'v Value> {
+    let found = of.get(name);
+    if is_on() {
+        LOG.with_borrow_mut(|log| log.note_read(of, name, found, is_computed));
+    }
+    found
+}
+
+/// Notes that a text was compared with texts that an expression writes out.
+pub(crate) fn note_comparison<'t>(text: &str, literals: impl Iterator<Item = &'t str> + Clone) {
+    if !text.is_empty() && literals.clone().any(|literal| !literal.is_empty()) {
+        LOG.with_borrow_mut(|log| log.note_comparison(text, literals));
+    }
+}
+
+/// Lets a copy of a map with further members stand for the original.
+pub(crate) fn note_copy(original: &Value, copy: &Value) {
+    LOG.with_borrow_mut(|log| {
+        if let (Some(place), Value::Map(entries), None) = (log.find(original), copy, log.find(copy)) {
+            log.maps.insert(Arc::as_ptr(entries).addr(), place);
+            log.kept.push(copy.clone());
+        }
+    });
+}
+
+/// Notes the members that a type declares as read, where a value has parts of a document that are passed on whole.
+pub fn note_declared(value: &Value, kind: &DataType) {
+    if !is_on() {
+        return;
+    }
+    match (kind, value) {
+        (DataType::List(kind), Value::List(items)) => items.iter().for_each(|item| note_declared(item, kind)),
+        (DataType::Shape(members), Value::Map(entries)) => {
+            let is_watched = LOG.with_borrow(|log| log.find(value).is_some());
+            let is_nested = |kind: &DataType| matches!(kind, DataType::List(_) | DataType::Shape(_));
+            for (name, member) in members.iter().filter(|(_, member)| is_watched || is_nested(&member.kind)) {
+                let found = if is_watched { get_member(value, name, false) } else { entries.get(name) };
+                found.into_iter().for_each(|found| note_declared(found, &member.kind));
+            }
+        }
+        _ => {}
+    }
+}

@@ -1,0 +1,28 @@
+//! Learns the *shape* of what another system sends, and notices when it changes. No I/O, no clock, no async code.
+//!
+//! ```text
+//! document ─► mapping, with a ReadLog ─► SystemShapes::judge ─► fits: the shape learns from it, and the record goes on
+//!                                                └─► does not fit: a suspicion, and the record is held
+//! ```
+//!
+//! A shape has only the members that mappings read: their names, kinds and counts. A *stream* is a series of documents with one shape:
+//! the messages of one type, or the answers to one step of an operation.
+//!
+//! One odd document proves nothing, since systems leave empty members out. So a suspicion ends if a later document is as before, and a
+//! person is told only if it lasts, or if it is *firm*. `member.rs` has these rules, and `clearing.rs` those for a sync's values.
+
+mod clearing;
+mod member;
+mod names;
+mod report;
+mod stored;
+mod stream;
+mod system;
+
+pub use clearing::{Absences, WitnessRequest, list_cleared};
+pub use report::ShapeChange;
+pub use syncline_expr::trace::{ReadLog, note_declared, note_document};
+pub use system::{DocumentDoor, HeldDocument, SystemShapes, Visit};
+
+#[cfg(test)]
+mod tests;

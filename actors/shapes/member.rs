@@ -1,0 +1,301 @@
+//! The shape of one member, and the rules by which a read differs from it.
+//!
+//! The thresholds weigh a record that waits for nothing against a wrong value. If a member is absent at random, the chance that its
+//! first three absences come in a row after 200 documents is at most 1 in 70,000, whatever its share is.
+
+use std::time::Duration;
+
+use syncline_expr::trace::{MemberRead, ValueKinds, hash_text};
+use syncline_model::time::Timestamp;
+use syncline_model::value::{Entries, SmolStr, Value};
+
+use crate::names::{NameFilter, is_similar, is_token};
+
+/// A member that this many documents have had, and none has lacked, is always there.
+pub(crate) const USUAL: u32 = 200;
+
+/// Fewer values show that too, if the system has also sent it empty, or if another member takes its place.
+pub(crate) const FAMILIAR: u32 = 20;
+
+/// Still fewer show it if that member has a similar name, or if a value would be erased.
+pub(crate) const KNOWN: u32 = 3;
+
+/// This many values of other kinds make a kind new.
+const TYPED: u32 = 10;
+
+/// A member that most documents have is gone after this many without it, and after thrice as many as ever before.
+const RUN_MIN: u32 = 50;
+
+/// A member with more different values than this is no choice among a few.
+const VALUES_MAX: usize = 16;
+
+/// The time for which a suspicion may wait for a document that ends it. Then a person is told.
+pub(crate) const PATIENCE: Duration = Duration::from_mins(2);
+
+const TEXTS: ValueKinds = ValueKinds::TEXT.and(ValueKinds::NUMERIC_TEXT);
+
+/// The way in which a member differs from its shape.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Deviation {
+    /// It is absent, and perhaps has this path now.
+    Missing { successor: Option<SmolStr> },
+    /// It has values of these kinds.
+    Retyped { kinds: ValueKinds },
+    /// It has the value with this hash, which the mapping does not name. `shown` is the value, if it may be shown.
+    NewValue { hash: u16, shown: Option<SmolStr> },
+    /// It is absent, and this field of a record would be emptied.
+    Clearing { field: SmolStr },
+}
+
+/// A deviation that holds documents.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Suspicion {
+    pub(crate) deviation: Deviation,
+    /// The time since which the oldest document is held.
+    pub(crate) since: Timestamp,
+    /// True if only a person or a changed mapping ends it.
+    pub(crate) is_firm: bool,
+    /// True if its documents go on after [`PATIENCE`].
+    pub(crate) is_lenient: bool,
+    /// The texts of the expressions that read the member. If they change, somebody has adapted them.
+    pub(crate) readers: Vec<String>,
+    /// The number of different documents that it has held on this node.
+    pub(crate) documents: u32,
+    /// The last time at which this node has held a document for it.
+    pub(crate) held_at: Option<Timestamp>,
+    /// The time at which a held call has last asked the system again; `None` if all of them may.
+    pub(crate) tried_at: Option<Timestamp>,
+}
+
+impl Suspicion {
+    /// Returns true if a person is to be told.
+    pub(crate) fn is_due(&self, now: Timestamp) -> bool {
+        self.is_firm || (!self.is_lenient && now.since(self.since) >= PATIENCE)
+    }
+}
+
+/// What is known of a member.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct MemberShape {
+    pub(crate) parent: usize,
+    pub(crate) name: SmolStr,
+    pub(crate) children: Vec<usize>,
+    pub(crate) counts: MemberCounts,
+    pub(crate) kinds: ValueKinds,
+    /// The hashes of its values that were compared, until there are more than [`VALUES_MAX`].
+    pub(crate) values: Vec<u16>,
+    /// The names that its maps have had.
+    pub(crate) names: Option<Box<NameFilter>>,
+    /// True from a person's word that it is gone until it is seen again.
+    pub(crate) is_waived: bool,
+    /// True if the system's file says that it may change.
+    pub(crate) is_free: bool,
+    pub(crate) suspicion: Option<Box<Suspicion>>,
+    /// The time at which its last suspicion has ended. Of two nodes' shapes, the later one holds.
+    pub(crate) settled_at: Timestamp,
+    /// The last time at which a new document had it.
+    pub(crate) seen_at: Timestamp,
+    /// The number of documents in a row that have lacked it, and of those among them that have emptied a field.
+    pub(crate) run: (u32, u32),
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct MemberCounts {
+    /// Documents that had it.
+    pub(crate) present: u32,
+    /// Documents that lacked it, also in only one item.
+    pub(crate) absent: u32,
+    /// Its values, and those of them that were not empty.
+    pub(crate) values: u32,
+    pub(crate) typed: u32,
+    /// Documents in which the mapping has named all its values.
+    pub(crate) named: u32,
+    /// The most documents in a row that have lacked it.
+    pub(crate) longest_run: u32,
+}
+
+/// The surroundings of a member in one document.
+pub(crate) struct Siblings<'d> {
+    /// The names that the map around it has had.
+    pub(crate) names: Option<&'d NameFilter>,
+    /// Tells whether the mapping has read and found a member of that map.
+    pub(crate) is_read: &'d dyn Fn(&str) -> bool,
+}
+
+pub(crate) fn hash_value(text: &str) -> u16 {
+    let [low, high, ..] = hash_text(text).to_le_bytes();
+    u16::from_le_bytes([low, high])
+}
+
+impl MemberShape {
+    /// Returns how a read differs from the shape, with true if that is firm at once.
+    pub(crate) fn find_deviation(
+        &self,
+        read: &MemberRead,
+        siblings: &Siblings<'_>,
+    ) -> Option<(Deviation, bool)> {
+        match &read.lacking {
+            _ if self.is_free || self.counts.present == 0 => None,
+            Some(map) if read.present == 0 => self.find_absence(map, siblings),
+            _ => self.find_new_kind(read.kinds).or_else(|| self.find_new_value(read)),
+        }
+    }
+
+    fn find_absence(&self, map: &Entries, siblings: &Siblings<'_>) -> Option<(Deviation, bool)> {
+        let MemberCounts { present, absent, values, longest_run, .. } = self.counts;
+        let is_new = |name: &str| siblings.names.is_some_and(|names| !names.has(name));
+        let new: Vec<_> = map.iter().filter(|(name, _)| is_new(name)).collect();
+        // The mapping knows this other form of the document.
+        if new.iter().any(|(name, _)| (siblings.is_read)(name)) {
+            return None;
+        }
+        let missing = |successor, is_firm| Some((Deviation::Missing { successor }, is_firm));
+        let fits = |value: &Value| self.find_unknown_kinds(ValueKinds::of(value)) == ValueKinds::default();
+        let new = new.iter().filter(|(name, _)| is_token(name));
+        let is_renamed = |name: &str, value| is_similar(&self.name, name) && fits(value);
+        let similar = new.clone().find_map(|(name, value)| {
+            self.find_nested(name, value).or_else(|| is_renamed(name, value).then(|| (*name).clone()))
+        });
+        if similar.is_some() && values >= KNOWN {
+            return missing(similar, absent == 0);
+        }
+        let alike: Vec<_> = new.filter(|(_, value)| fits(value)).map(|(name, _)| *name).collect();
+        let successor = match alike[..] {
+            [only] => Some(only.clone()),
+            _ => map
+                .iter()
+                .filter(|(name, _)| is_token(name))
+                .find_map(|(name, value)| self.find_nested(name, value)),
+        };
+        let is_familiar = values >= FAMILIAR && (self.kinds.has(ValueKinds::EMPTY) || alike.len() == 1);
+        let is_always_there = absent == 0 && (present >= USUAL || is_familiar);
+        let (run, _) = self.run;
+        let is_mostly_there = present >= USUAL.max(absent.saturating_sub(run));
+        let is_suspected =
+            matches!(self.suspicion.as_deref(), Some(Suspicion { deviation: Deviation::Missing { .. }, .. }));
+        let is_gone = is_mostly_there && run >= RUN_MIN.max(longest_run.saturating_mul(3));
+        if is_always_there || is_suspected || is_gone { missing(successor, false) } else { None }
+    }
+
+    /// Returns the path of the member if it is now in the map `name`.
+    fn find_nested(&self, name: &str, value: &Value) -> Option<SmolStr> {
+        value.get(&self.name).map(|_| format!("{name}.{}", self.name).into())
+    }
+
+    fn find_unknown_kinds(&self, kinds: ValueKinds) -> ValueKinds {
+        let known = if self.kinds.has(TEXTS) { self.kinds.and(TEXTS) } else { self.kinds };
+        kinds.without(known.and(ValueKinds::EMPTY))
+    }
+
+    fn find_new_kind(&self, kinds: ValueKinds) -> Option<(Deviation, bool)> {
+        let new = self.find_unknown_kinds(kinds);
+        // A list that has both kinds shows by itself that the member varies.
+        if self.counts.typed < TYPED
+            || new == ValueKinds::default()
+            || new != kinds.without(ValueKinds::EMPTY)
+        {
+            return None;
+        }
+        // `"12.50"` and `1250` can both be read as money.
+        let is_amount = self.kinds.and(new).without(ValueKinds::EMPTY)
+            == ValueKinds::NUMBER.and(ValueKinds::NUMERIC_TEXT);
+        Some((Deviation::Retyped { kinds: new }, is_amount))
+    }
+
+    /// Returns true if its values are a few that repeat.
+    pub(crate) fn is_choice(&self) -> bool {
+        self.counts.values >= FAMILIAR && self.values.len() <= VALUES_MAX && self.counts.named > 0
+    }
+
+    fn find_new_value(&self, read: &MemberRead) -> Option<(Deviation, bool)> {
+        let MemberCounts { present, named, .. } = self.counts;
+        let value =
+            read.values.iter().find(|one| !one.is_named && !self.values.contains(&hash_value(&one.text)))?;
+        let is_respelt = value.near.as_ref().is_some_and(|near| self.values.contains(&hash_value(near)));
+        // Where the mapping treats most values alike, one more of them is nothing new.
+        let is_unusual = self.is_choice() && named >= USUAL.max(present / 2);
+        let shown = Some(value.text.clone()).filter(|text| is_token(text));
+        let is_firm = is_respelt && self.values.len() <= VALUES_MAX;
+        (is_firm || is_unusual)
+            .then(|| (Deviation::NewValue { hash: hash_value(&value.text), shown }, is_firm))
+    }
+
+    /// Returns the number of different documents in a row after which a deviation is no chance; `None` for one that often comes in runs.
+    pub(crate) fn count_for_firm(&self, deviation: &Deviation) -> Option<u32> {
+        match deviation {
+            Deviation::Missing { .. } if self.counts.absent > 0 => None,
+            Deviation::NewValue { .. } | Deviation::Clearing { .. } => None,
+            _ => Some(if self.counts.present >= USUAL { 3 } else { 6 }),
+        }
+    }
+
+    /// Counts a read of a new document that goes on. `maps` is the number of maps that the member could be in. Returns true if the shape
+    /// is now worth storing again.
+    pub(crate) fn learn(&mut self, read: &MemberRead, maps: u32, now: Timestamp) -> bool {
+        let before = (self.kinds, self.values.len(), self.rank());
+        let counts = &mut self.counts;
+        if !read.is_counted && read.present > 0 {
+            let values = read.present.min(maps.max(1));
+            counts.present = counts.present.saturating_add(1);
+            counts.values = counts.values.saturating_add(values);
+            // A list with empty values does not say how many of them are.
+            let typed = if read.kinds.has(ValueKinds::EMPTY) {
+                u32::from(read.kinds != ValueKinds::EMPTY)
+            } else {
+                values
+            };
+            counts.typed = counts.typed.saturating_add(typed);
+            let is_named = !read.values.is_empty() && read.values.iter().all(|value| value.is_named);
+            counts.named = counts.named.saturating_add(is_named.into());
+            counts.longest_run = counts.longest_run.max(self.run.0);
+            (self.run, self.seen_at, self.is_waived) = ((0, 0), now, false);
+        }
+        if !read.is_counted && read.lacking.is_some() {
+            counts.absent = counts.absent.saturating_add(1);
+            self.run.0 = self.run.0.saturating_add((read.present == 0).into());
+        }
+        self.kinds = self.kinds.and(read.kinds);
+        read.values.iter().for_each(|value| self.add_value(hash_value(&value.text)));
+        before != (self.kinds, self.values.len(), self.rank())
+    }
+
+    /// Returns numbers that change when a count has doubled or passed a threshold.
+    fn rank(&self) -> [u32; 3] {
+        let MemberCounts { present, absent, values, typed, .. } = self.counts;
+        let passed = [values >= KNOWN, typed >= TYPED, values >= FAMILIAR, present >= USUAL];
+        [present.leading_zeros(), absent.leading_zeros(), passed.into_iter().map(u32::from).sum()]
+    }
+
+    pub(crate) fn add_value(&mut self, hash: u16) {
+        if self.values.len() <= VALUES_MAX && !self.values.contains(&hash) {
+            self.values.push(hash);
+        }
+    }
+
+    /// Ends the suspicion, because the member turns out to vary: documents of both forms go on.
+    pub(crate) fn tolerate(&mut self, now: Timestamp) {
+        let Some(suspicion) = self.suspicion.take() else { return };
+        self.settled_at = now;
+        match suspicion.deviation {
+            Deviation::Missing { .. } => {
+                self.counts.absent = self.counts.absent.max(1);
+                self.counts.longest_run = self.counts.longest_run.max(self.run.0 + suspicion.documents);
+            }
+            Deviation::Retyped { kinds } => self.kinds = self.kinds.and(kinds),
+            Deviation::NewValue { hash, .. } => self.add_value(hash),
+            Deviation::Clearing { .. } => {}
+        }
+    }
+
+    /// Ends the suspicion, because the change is as it should be. A new type is learnt anew, so that the way back is a change too.
+    pub(crate) fn accept(&mut self, now: Timestamp) {
+        match self.suspicion.as_deref().map(|suspicion| &suspicion.deviation) {
+            Some(Deviation::Missing { .. } | Deviation::Clearing { .. }) => {
+                (self.counts, self.run, self.is_waived) = (MemberCounts::default(), (0, 0), true);
+            }
+            Some(Deviation::Retyped { .. }) => (self.kinds, self.counts.typed) = (ValueKinds::default(), 0),
+            _ => {}
+        }
+        self.tolerate(now);
+    }
+}

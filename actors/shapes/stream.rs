@@ -1,0 +1,250 @@
+//! The shape of one stream of documents: a tree of members.
+
+use syncline_expr::trace::{DocumentReads, ITEMS, MemberRead, ValueKinds};
+use syncline_model::time::Timestamp;
+use syncline_model::value::SmolStr;
+
+use crate::member::{Deviation, MemberShape, Siblings, Suspicion, USUAL, hash_value};
+use crate::names::is_token;
+use crate::system::{FreeMembers, Visit};
+
+/// Maximum number of members of a stream. Their names come from the integration's files, so only those can reach it.
+const MEMBERS_MAX: usize = 1024;
+
+/// Number of documents that are recognized when they come again, as with a poll's overlap.
+const RECENT: usize = 256;
+
+/// Maximum number of new values that are kept to be shown.
+const NEW_VALUES_MAX: usize = 16;
+
+/// After the first documents, the names of all members are learnt from one in so many.
+const NAMES_EVERY: u32 = 32;
+
+#[derive(Debug)]
+pub(crate) struct StreamShape {
+    /// The document itself, and then each member after the one that it is in.
+    pub(crate) members: Vec<MemberShape>,
+    /// The values that were new and did not hold anything, by member, with the time at which they came first.
+    pub(crate) new_values: Vec<(usize, SmolStr, Timestamp)>,
+    /// True if the stored shape lacks something.
+    pub(crate) is_dirty: bool,
+    recent: Box<[u64; RECENT]>,
+}
+
+impl Default for StreamShape {
+    fn default() -> Self {
+        let (members, recent) = (vec![MemberShape::default()], Box::new([u64::MAX; RECENT]));
+        Self { members, new_values: Vec::new(), is_dirty: false, recent }
+    }
+}
+
+/// The result of comparing one document with its stream.
+#[derive(Debug, Default)]
+pub(crate) struct StreamVerdict {
+    /// The first member for which it is held.
+    pub(crate) held_for: Option<usize>,
+    /// True if it has ended a suspicion, so that other documents may go on.
+    pub(crate) has_released: bool,
+}
+
+impl StreamShape {
+    /// Returns the index of a member, which is added if it is new.
+    pub(crate) fn find_or_add(&mut self, parent: usize, name: &SmolStr, free: &FreeMembers) -> Option<usize> {
+        let known = self.members[parent].children.iter().find(|at| self.members[**at].name == *name);
+        if known.is_some() || self.members.len() >= MEMBERS_MAX {
+            return known.copied();
+        }
+        let at = self.members.len();
+        self.members[parent].children.push(at);
+        self.members.push(MemberShape { parent, name: name.clone(), ..MemberShape::default() });
+        self.members[at].is_free = self.members[parent].is_free || free.has(&self.write_path(at));
+        Some(at)
+    }
+
+    /// Returns a member's path, such as `lines.*.sku`.
+    pub(crate) fn write_path(&self, at: usize) -> String {
+        let member = &self.members[at];
+        match member.parent {
+            0 => member.name.to_string(),
+            parent => format!("{}.{}", self.write_path(parent), member.name),
+        }
+    }
+
+    /// Returns the index of each member that was read.
+    pub(crate) fn locate(&mut self, document: &DocumentReads, free: &FreeMembers) -> Vec<Option<usize>> {
+        let mut places: Vec<Option<usize>> = Vec::with_capacity(document.members.len());
+        places.push(Some(0));
+        for read in &document.members[1..] {
+            places.push(places[read.parent].and_then(|parent| self.find_or_add(parent, &read.name, free)));
+        }
+        places
+    }
+
+    /// Compares a document with the shape, and learns from it if it fits.
+    pub(crate) fn judge(
+        &mut self,
+        document: &mut DocumentReads,
+        visit: Visit,
+        free: &FreeMembers,
+    ) -> StreamVerdict {
+        let places = self.locate(document, free);
+        let slot =
+            &mut self.recent[usize::try_from(document.fingerprint % RECENT as u64).unwrap_or_default()];
+        let is_continued = document.members[0].is_counted;
+        let is_new = (is_continued || std::mem::replace(slot, document.fingerprint) != document.fingerprint)
+            && visit.held_since.is_none();
+        let mut verdict = StreamVerdict::default();
+        let reads = || document.members.iter().zip(&places).filter_map(|(read, at)| Some((read, (*at)?)));
+        for (read, at) in reads().skip(1).filter(|(read, _)| read.name != ITEMS) {
+            let is_read = |name: &str| {
+                document
+                    .members
+                    .iter()
+                    .any(|other| other.parent == read.parent && other.name == name && other.present > 0)
+            };
+            let member = &self.members[at];
+            let siblings =
+                Siblings { names: self.members[member.parent].names.as_deref(), is_read: &is_read };
+            if let Some((deviation, is_firm)) = member.find_deviation(read, &siblings) {
+                if self.suspect(at, (deviation, is_firm), read, is_new, visit) {
+                    verdict.held_for.get_or_insert(at);
+                } else {
+                    verdict.has_released = true;
+                }
+            } else if member.suspicion.is_some() {
+                verdict.has_released |= self.weigh_evidence(at, read, &is_read, is_new, visit.now);
+            }
+        }
+        if verdict.held_for.is_none() && visit.is_mapped && (is_new || visit.held_since.is_some()) {
+            for (read, at) in reads() {
+                self.learn(at, read, document.members[read.parent].maps.0, visit.now);
+            }
+        }
+        document.members.iter_mut().for_each(|read| read.is_counted = true);
+        document.is_fresh = false;
+        verdict
+    }
+
+    /// Notes a deviation. Returns false if the mapping was adapted to it, so that the document goes on.
+    pub(crate) fn suspect(
+        &mut self,
+        at: usize,
+        (deviation, is_firm): (Deviation, bool),
+        read: &MemberRead,
+        is_new: bool,
+        visit: Visit,
+    ) -> bool {
+        let member = &mut self.members[at];
+        let (firm_at, since) = (member.count_for_firm(&deviation), visit.held_since.unwrap_or(visit.now));
+        let list_readers =
+            || read.reader.as_ref().map(|expr| expr.list_sources_naming(&read.name)).unwrap_or_default();
+        let is_same = |known: &Suspicion| {
+            std::mem::discriminant(&known.deviation) == std::mem::discriminant(&deviation)
+        };
+        // Files change only with a restart, so this is asked once. A member that is still missing is never mended by reading it.
+        if let Some(known) =
+            member.suspicion.as_deref().filter(|known| is_same(known) && known.held_at.is_none())
+            && matches!(deviation, Deviation::Retyped { .. })
+            && known.readers != list_readers()
+        {
+            member.accept(visit.now);
+            self.is_dirty = true;
+            return false;
+        }
+        member.suspicion.take_if(|known| !is_same(known));
+        let suspicion = member.suspicion.get_or_insert_with(|| {
+            let (readers, deviation) = (Vec::new(), deviation.clone());
+            let (is_lenient, documents, held_at, tried_at) = (false, 0, None, None);
+            Box::new(Suspicion {
+                deviation,
+                since,
+                is_firm,
+                is_lenient,
+                readers,
+                documents,
+                held_at,
+                tried_at,
+            })
+        });
+        if suspicion.held_at.is_none() {
+            suspicion.readers = list_readers();
+        }
+        if deviation != (Deviation::Missing { successor: None }) {
+            suspicion.deviation = deviation;
+        }
+        suspicion.documents += u32::from(is_new || suspicion.documents == 0);
+        suspicion.is_firm |= is_firm || firm_at.is_some_and(|count| suspicion.documents >= count);
+        suspicion.since = suspicion.since.min(since);
+        (suspicion.held_at, suspicion.tried_at) = (Some(visit.now), suspicion.tried_at.or(Some(visit.now)));
+        true
+    }
+
+    /// Weighs a read that fits against the member's suspicion. Returns true if held documents may now go on.
+    fn weigh_evidence(
+        &mut self,
+        at: usize,
+        read: &MemberRead,
+        is_read: &dyn Fn(&str) -> bool,
+        is_new: bool,
+        now: Timestamp,
+    ) -> bool {
+        let member = &mut self.members[at];
+        let Some(suspicion) = member.suspicion.as_deref_mut() else { return false };
+        let (is_as_before, successor) = match &suspicion.deviation {
+            Deviation::Missing { successor } => (read.present > 0, successor.clone()),
+            Deviation::Clearing { .. } => (read.present > 0, None),
+            Deviation::Retyped { .. } => {
+                (read.kinds.without(ValueKinds::EMPTY) != ValueKinds::default(), None)
+            }
+            Deviation::NewValue { hash, .. } => {
+                // The mapping has learnt the value, or the system sends others too.
+                suspicion.is_firm &=
+                    !read.values.iter().any(|one| one.is_named && hash_value(&one.text) == *hash);
+                (read.values.iter().any(|one| one.is_named), None)
+            }
+        };
+        let successor = successor.as_deref().and_then(|path| path.split('.').next());
+        if !(is_as_before && is_new && !suspicion.is_firm) && !successor.is_some_and(is_read) {
+            return is_as_before && suspicion.tried_at.take().is_some();
+        }
+        member.tolerate(now);
+        member.seen_at = now;
+        let parent = member.parent;
+        successor.into_iter().for_each(|name| self.members[parent].names.get_or_insert_default().add(name));
+        self.is_dirty = true;
+        true
+    }
+
+    fn learn(&mut self, at: usize, read: &MemberRead, maps: u32, now: Timestamp) {
+        let member = &mut self.members[at];
+        if let (_, Some(map)) = &read.maps {
+            if read.present == 0 && !read.is_counted {
+                // The document itself, or the items of a list.
+                member.counts.present = member.counts.present.saturating_add(1);
+            }
+            if member.counts.present <= USUAL || member.counts.present.is_multiple_of(NAMES_EVERY) {
+                let names = member.names.get_or_insert_default();
+                map.keys().for_each(|name| names.add(name));
+            }
+        }
+        if member.is_choice() && !member.is_free {
+            let is_new = |text: &SmolStr| !member.values.contains(&hash_value(text)) && is_token(text);
+            let new = read.values.iter().filter(|one| !one.is_named && is_new(&one.text));
+            let room = NEW_VALUES_MAX - self.new_values.len();
+            self.new_values.extend(new.take(room).map(|one| (at, one.text.clone(), now)));
+        }
+        self.is_dirty |= member.learn(read, maps, now);
+        // Reading the new name shows that the mapping has followed a rename.
+        if read.present > 0 && member.counts.present == 1 {
+            for other in self.members[self.members[at].parent].children.clone() {
+                let other = &mut self.members[other];
+                if let Some(Suspicion { deviation: Deviation::Missing { successor: Some(path) }, .. }) =
+                    other.suspicion.as_deref()
+                    && path.split('.').next() == Some(&read.name)
+                {
+                    other.accept(now);
+                }
+            }
+        }
+    }
+}

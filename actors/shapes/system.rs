@@ -1,0 +1,227 @@
+//! The shapes of all streams of one source or connector.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use syncline_expr::trace::{DocumentReads, ReadLog};
+use syncline_model::document::{Fields, Item};
+use syncline_model::time::Timestamp;
+use syncline_model::value::SmolStr;
+
+use crate::clearing::WitnessRequest;
+use crate::member::{Deviation, MemberShape};
+use crate::stream::StreamShape;
+
+/// Maximum number of streams of a system. Their names come from the integration's files.
+const STREAMS_MAX: usize = 2048;
+
+/// Time between two calls that ask whether a change is still there.
+const TRY_EVERY: Duration = Duration::from_secs(20);
+
+/// The way by which a system's documents arrive.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum DocumentDoor {
+    /// A source: webhooks, polled records, rows and messages of queues.
+    Messages,
+    /// A connector.
+    #[default]
+    Answers,
+}
+
+impl DocumentDoor {
+    /// Returns its name, which is also that of its documents.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Messages => "messages",
+            Self::Answers => "answers",
+        }
+    }
+}
+
+/// The members that a system's file lists under `may_change`.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct FreeMembers {
+    is_all: bool,
+    /// The ends of their paths.
+    ends: Vec<String>,
+}
+
+impl FreeMembers {
+    pub(crate) fn has(&self, path: &str) -> bool {
+        let is_end = |end: &String| {
+            path.strip_suffix(end.as_str()).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+        };
+        self.ends.iter().any(is_end)
+    }
+
+    fn parse(item: &Item<'_>) -> Self {
+        if item.node().as_list().is_none() {
+            let is_all = item.text().is_some_and(|text| text.value == "all");
+            if !is_all {
+                item.refuse(
+                    "`may_change` is a list of members, or `all`",
+                    "write `may_change: [phone, address.city]`",
+                );
+            }
+            return Self { is_all, ends: Vec::new() };
+        }
+        let ends = item.list().unwrap_or_default();
+        let ends =
+            ends.iter().filter_map(Item::text).map(|end| end.value.trim_start_matches("body.").to_owned());
+        Self { is_all: false, ends: ends.collect() }
+    }
+}
+
+/// The circumstances in which a document is judged.
+#[derive(Debug, Clone, Copy)]
+pub struct Visit {
+    /// The time.
+    pub now: Timestamp,
+    /// The time since which the document, or the call that has brought it, is held.
+    pub held_since: Option<Timestamp>,
+    /// False if its mapping has failed. Nothing is learnt from it then.
+    pub is_mapped: bool,
+}
+
+/// The reason why a document is held.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HeldDocument {
+    /// The change in a few words, the same for all documents and streams that it holds.
+    pub label: String,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct SystemState {
+    pub(crate) streams: BTreeMap<Arc<str>, StreamShape>,
+    /// The fields of which it is unknown whether the system still sends them.
+    pub(crate) witnesses: Vec<(WitnessRequest, Option<Timestamp>)>,
+    /// The last time at which each field was seen to be sent.
+    pub(crate) proven: BTreeMap<SmolStr, Timestamp>,
+    /// True if held documents may go on.
+    pub(crate) has_released: bool,
+    /// False while there can be no suspicion that holds anything.
+    pub(crate) has_held: bool,
+}
+
+impl SystemState {
+    pub(crate) fn find_stream(&mut self, name: &Arc<str>) -> Option<&mut StreamShape> {
+        if self.streams.len() < STREAMS_MAX && !self.streams.contains_key(name) {
+            self.streams.insert(name.clone(), StreamShape::default());
+        }
+        self.streams.get_mut(name)
+    }
+
+    /// Returns the label of a member that is gone from another stream, if a document lacks it too. Its own stream may be too rare to tell.
+    fn find_shared_change(&mut self, document: &DocumentReads, free: &FreeMembers) -> Option<String> {
+        if !self.has_held {
+            return None;
+        }
+        let stream = self.find_stream(&document.stream)?;
+        let places = stream.locate(document, free);
+        let is_new = |member: &MemberShape| {
+            member.counts.absent == 0 && !member.is_free && !member.is_waived && member.suspicion.is_none()
+        };
+        let lacking = document
+            .members
+            .iter()
+            .zip(places)
+            .filter(|(read, _)| read.present == 0 && read.lacking.is_some());
+        let names: Vec<_> = lacking
+            .filter(|(_, at)| at.is_some_and(|at| is_new(&stream.members[at])))
+            .map(|(read, _)| &read.name)
+            .collect();
+        let is_gone = |member: &MemberShape| {
+            let suspicion = member.suspicion.as_deref().filter(|_| names.contains(&&member.name));
+            suspicion.is_some_and(|one| {
+                one.is_firm && one.tried_at.is_some() && matches!(one.deviation, Deviation::Missing { .. })
+            })
+        };
+        self.streams.values().find_map(|stream| stream.write_label(stream.members.iter().position(is_gone)?))
+    }
+}
+
+/// The shapes of what one source or connector gets from its system. They watch nothing until a node has loaded the stored ones.
+#[derive(Default)]
+pub struct SystemShapes {
+    pub(crate) door: DocumentDoor,
+    pub(crate) free: FreeMembers,
+    is_active: AtomicBool,
+    pub(crate) state: Mutex<SystemState>,
+}
+
+/// Shows only what the file says, since definitions are compared by this text.
+impl fmt::Debug for SystemShapes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SystemShapes").field("free", &self.free).finish_non_exhaustive()
+    }
+}
+
+impl SystemShapes {
+    /// Reads the key `may_change` of a system's file.
+    pub fn parse(fields: &mut Fields<'_>, door: DocumentDoor) -> Arc<Self> {
+        let free = fields.optional("may_change").map(|item| FreeMembers::parse(&item)).unwrap_or_default();
+        Arc::new(Self { door, free, ..Self::default() })
+    }
+
+    /// Returns the way by which its documents arrive.
+    pub fn door(&self) -> DocumentDoor {
+        self.door
+    }
+
+    /// Begins to watch, unless the file says that all members may change.
+    pub fn activate(&self) {
+        self.is_active.store(!self.free.is_all, Ordering::Relaxed);
+    }
+
+    /// Returns true if documents are to be traced and judged.
+    pub fn is_active(&self) -> bool {
+        self.is_active.load(Ordering::Relaxed)
+    }
+
+    /// Compares what was read since the last time with the shapes. Returns why the documents must wait, or else learns from them.
+    pub fn judge(&self, log: &mut ReadLog, visit: Visit) -> Option<HeldDocument> {
+        let mut held = None;
+        for document in log.documents.iter_mut().filter(|document| document.is_fresh) {
+            let mut state = self.state.lock();
+            if let Some(label) = state.find_shared_change(document, &self.free) {
+                return Some(HeldDocument { label });
+            }
+            let Some(stream) = state.find_stream(&document.stream) else { continue };
+            let verdict = stream.judge(document, visit, &self.free);
+            held = held.or_else(|| Some(HeldDocument { label: stream.write_label(verdict.held_for?)? }));
+            state.has_released |= verdict.has_released;
+            state.has_held |= held.is_some();
+        }
+        held
+    }
+
+    /// Returns true if a call that is held for `label` need not be made again yet. One that `may_try` asks the system now and then.
+    pub fn keeps_holding(&self, label: &str, may_try: bool, now: Timestamp) -> bool {
+        let mut is_held = false;
+        for stream in self.state.lock().streams.values_mut() {
+            for at in 0..stream.members.len() {
+                let is_it = stream.write_label(at).is_some_and(|own| own == label);
+                let Some(suspicion) = stream.members[at].suspicion.as_deref_mut().filter(|_| is_it) else {
+                    continue;
+                };
+                let Some(tried_at) = suspicion.tried_at else { continue };
+                suspicion.held_at = Some(now);
+                if may_try && now.since(tried_at) >= TRY_EVERY {
+                    suspicion.tried_at = Some(now);
+                    return false;
+                }
+                is_held = true;
+            }
+        }
+        is_held
+    }
+
+    /// Returns true once after a suspicion has ended.
+    pub fn take_release(&self) -> bool {
+        std::mem::take(&mut self.state.lock().has_released)
+    }
+}

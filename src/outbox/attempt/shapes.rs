@@ -1,0 +1,201 @@
+//! Holds an effect whose answer no longer has the shape that its mapping was written for.
+//!
+//! The effect stays in the outbox and uses up no attempts. It is made again when the suspicion has ended, and one of the effects that
+//! can be repeated freely asks the system now and then whether the change is still there.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use syncline_connector::classify::{AttemptResult, ProbeResult, clip};
+use syncline_connector::contract::{OperationDef, UncertaintyPolicy};
+use syncline_model::envelope::{Outcome, OutcomeClass};
+use syncline_model::outbox::{AttemptProgress, OutboxRow};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
+use syncline_shapes::{HeldDocument, ReadLog, Visit, list_cleared};
+
+use crate::context::ConnectorContext;
+use crate::work::{PendingEffect, StepReport, StepResult, build_outcome};
+
+/// The stored sentence about a held effect is `held since <time>, because <system>'s answer has changed: <label>`. It has those two
+/// facts because earlier releases must be able to read the row.
+const HELD_SINCE: &str = "held since ";
+const CHANGED: &str = "'s answer has changed: ";
+
+/// Shortest and longest time between two looks at a held effect.
+const LOOK_MIN: Duration = Duration::from_millis(500);
+const LOOK_MAX: Duration = Duration::from_secs(20);
+
+/// Returns true if an effect waits because its system's answers have changed.
+pub fn is_held_for_change(row: &OutboxRow) -> bool {
+    read_hold(row).is_some()
+}
+
+fn read_hold(row: &OutboxRow) -> Option<(Timestamp, &str)> {
+    let (since, rest) = row.progress.last.strip_prefix(HELD_SINCE)?.split_once(", ")?;
+    Some((Timestamp::parse(since)?, rest.rsplit_once(CHANGED)?.1))
+}
+
+/// What the mapping has made of an answer whose status reports success.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum AnswerReading<'r> {
+    /// A result. It is given if it is that of the whole effect.
+    Mapped(Option<&'r Value>),
+    /// Nothing, which a change may explain.
+    Unmapped,
+    /// A refusal or an error, which has a shape of its own.
+    Other,
+}
+
+impl<'r> AnswerReading<'r> {
+    pub(super) fn of_attempt(result: &'r AttemptResult) -> Self {
+        match result {
+            AttemptResult::Ok { result, .. } => Self::Mapped(Some(result)),
+            AttemptResult::Unreadable { .. } | AttemptResult::Unconfirmed(_) => Self::Unmapped,
+            AttemptResult::Retry(advice) if advice.patience.is_some_and(|patience| !patience.is_zero()) => {
+                Self::Unmapped
+            }
+            _ => Self::Other,
+        }
+    }
+
+    pub(super) fn of_probe(result: &'r ProbeResult) -> Self {
+        match result {
+            ProbeResult::Found(result) => Self::Mapped(Some(result)),
+            ProbeResult::Absent => Self::Mapped(None),
+            ProbeResult::Unreadable(_) | ProbeResult::Unconfirmed(_) => Self::Unmapped,
+            ProbeResult::Unknown(advice) if advice.patience.is_some() => Self::Unmapped,
+            _ => Self::Other,
+        }
+    }
+}
+
+/// Names the answers to one call of an operation. An input `kind` tells documents apart, as in the role `ledger`.
+fn name_stream(row: &OutboxRow, step: &str, is_probe: bool) -> Arc<str> {
+    let mut name = row.effect.operation.to_string();
+    let is_kind =
+        |kind: &&str| kind.len() <= 24 && kind.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+    let kind = row.effect.input.get("kind").and_then(Value::as_text).filter(is_kind);
+    let steps = step.split('.').filter(|part| !part.bytes().all(|byte| byte.is_ascii_digit()));
+    for part in kind.into_iter().chain(steps).chain(is_probe.then_some("probe")) {
+        name.push(' ');
+        name.push_str(part);
+    }
+    name.into()
+}
+
+impl ConnectorContext {
+    /// Runs `classify`, and notes in `reads` what it reads of an answer with this status. `step` is empty without steps.
+    pub(super) fn trace_answer<T>(
+        &self,
+        (row, step, is_probe): (&OutboxRow, &str, bool),
+        status: u16,
+        reads: &mut ReadLog,
+        classify: impl FnOnce() -> T,
+    ) -> T {
+        if !self.contract.shapes.is_active() || !(200..300).contains(&status) {
+            return classify();
+        }
+        reads.trace(Some(name_stream(row, step, is_probe)), classify)
+    }
+
+    /// Returns the report of an effect that must wait for what was read of its answers. `is_applied` is true if it has written.
+    pub(super) async fn hold_if_changed(
+        &self,
+        work: &PendingEffect,
+        whole: &OperationDef,
+        reads: &mut ReadLog,
+        reading: AnswerReading<'_>,
+        is_applied: bool,
+    ) -> Option<StepReport> {
+        let (result, is_mapped) = match reading {
+            _ if reads.documents.is_empty() || work.is_looking() || work.row.progress.called_off => {
+                return None;
+            }
+            AnswerReading::Other => {
+                reads.documents.iter_mut().for_each(|document| document.is_fresh = false);
+                return None;
+            }
+            AnswerReading::Mapped(result) => (result, true),
+            AnswerReading::Unmapped => (None, false),
+        };
+        let (shapes, row) = (&self.contract.shapes, &work.row);
+        let visit = Visit {
+            now: self.deps.clock.now(),
+            held_since: read_hold(row).map(|(since, _)| since),
+            is_mapped,
+        };
+        let subscription = self.contract.subscribes.get(row.entity.kind());
+        let record = result.and_then(|result| result.get("record")).zip(subscription);
+        let absences = record.and_then(|_| shapes.list_absences(reads));
+        let mut held = shapes.judge(reads, visit);
+        if let (None, Some(absences), Some((record, subscription))) = (&held, absences, record) {
+            let copy = match Box::pin(self.deps.states.read_copy(&row.entity, &subscription.system)).await {
+                Ok(copy) => copy?,
+                Err(error) => {
+                    let (attempts, why) = (row.progress.attempts, error.to_string());
+                    let ended =
+                        Box::pin(self.retry_later(work, whole, attempts, is_applied, None, &why)).await;
+                    return Some(StepReport::without_call(work.clone(), ended));
+                }
+            };
+            held = shapes.judge_clearing(&absences, &list_cleared(record, &copy), Some(&row.entity), visit);
+        }
+        let ended = Box::pin(self.hold(work, whole, &held?, is_applied)).await;
+        Some(StepReport { work: work.clone(), ended, sound: Some(true), throttled: None })
+    }
+
+    /// Returns how a held effect goes on waiting; `None` if it is to be made.
+    pub(super) async fn keep_holding(
+        &self,
+        work: &PendingEffect,
+        whole: &OperationDef,
+    ) -> Option<StepResult> {
+        let (since, label) =
+            read_hold(&work.row).filter(|_| work.steps.is_none() && !work.row.progress.called_off)?;
+        let (now, may_try) =
+            (self.deps.clock.now(), whole.is_read || whole.steps.is_some() || whole.probe.is_some());
+        if work.probed_absent || !self.contract.shapes.keeps_holding(label, may_try, now) {
+            return None;
+        }
+        let progress = AttemptProgress { due: plan_look(since, now), ..work.row.progress.clone() };
+        Some(Box::pin(self.store_progress(work, progress)).await)
+    }
+
+    async fn hold(
+        &self,
+        work: &PendingEffect,
+        whole: &OperationDef,
+        held: &HeldDocument,
+        is_applied: bool,
+    ) -> StepResult {
+        let (row, now, HeldDocument { label }) = (&work.row, self.deps.clock.now(), held);
+        let title = &self.contract.title;
+        if is_applied && whole.steps.is_none() && whole.uncertain == UncertaintyPolicy::Hold {
+            let why = format!("the system did it, and cannot be asked again, but {title}{CHANGED}{label}");
+            return StepResult::Settled(build_outcome(row, OutcomeClass::Dead, Value::Null, &why, None));
+        }
+        let since = read_hold(row).map_or(now, |(since, _)| since);
+        let progress = AttemptProgress {
+            due: plan_look(since, now),
+            attempts: row.progress.attempts.saturating_sub(1).max(1),
+            uncertain: is_applied,
+            called_off: false,
+            last: clip(&format!("{HELD_SINCE}{since}, because {title}{CHANGED}{label}")),
+        };
+        self.store_progress(work, progress).await
+    }
+}
+
+/// Returns the result of a step that has ended the effect well.
+pub(super) fn find_result(ended: &StepResult) -> Option<&Value> {
+    if let StepResult::Settled(Outcome { class: OutcomeClass::Ok, result, .. }) = ended {
+        Some(result)
+    } else {
+        None
+    }
+}
+
+fn plan_look(since: Timestamp, now: Timestamp) -> Timestamp {
+    now.plus((now.since(since) / 4).clamp(LOOK_MIN, LOOK_MAX))
+}

@@ -1,0 +1,117 @@
+//! Finds out whether a system still sends a field, by reading other records that had a value in it.
+
+use std::sync::Arc;
+
+use syncline_actors::decide::recall_copy;
+use syncline_actors::id::EntityId;
+use syncline_actors::value::Value;
+use syncline_base::clock::SharedClock;
+use syncline_journal::SharedJournal;
+use syncline_outbox::Dispatcher;
+use syncline_routing::Router;
+use syncline_shapes::{WitnessRequest, list_cleared};
+
+use super::{LOOK, PAGE, ShapeWatch};
+
+/// Maximum number of records that are read in the system for one field.
+const WITNESSES_MAX: usize = 3;
+
+/// Maximum number of pages of records in which they are looked for.
+const PAGES_MAX: usize = 20;
+
+#[derive(Debug)]
+pub(super) struct Witnesses {
+    dispatcher: Arc<Dispatcher>,
+    router: Router,
+    journal: SharedJournal,
+    clock: SharedClock,
+}
+
+impl Witnesses {
+    pub(super) fn new(watch: &ShapeWatch, dispatcher: Arc<Dispatcher>) -> Self {
+        Self {
+            dispatcher,
+            router: watch.router.clone(),
+            journal: watch.journal.clone(),
+            clock: watch.clock.clone(),
+        }
+    }
+
+    pub(super) async fn run(self) {
+        let subscribers: Vec<_> =
+            self.dispatcher.list_contracts().filter(|one| !one.subscribes.is_empty()).collect();
+        if subscribers.is_empty() {
+            return std::future::pending().await;
+        }
+        loop {
+            tokio::time::sleep(LOOK / 2).await;
+            for connector in &subscribers {
+                for request in connector.shapes.take_witness_requests(self.clock.now()) {
+                    let asked_at = self.clock.now();
+                    match Box::pin(self.ask(connector, &request)).await {
+                        Ok(has_field) => connector.shapes.hear_witnesses(&request.field, has_field, asked_at),
+                        Err(error) => {
+                            tracing::debug!(connector = %connector.name, error, "witness not read; trying again")
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Returns whether other records still have the field; `None` if there are too few to tell.
+    async fn ask(
+        &self,
+        connector: &syncline_connector::contract::ConnectorDef,
+        request: &WitnessRequest,
+    ) -> Result<Option<bool>, String> {
+        let WitnessRequest { record, field } = request;
+        let Some(subscription) = connector.subscribes.get(record.kind()) else { return Ok(None) };
+        let read = subscription
+            .read
+            .as_ref()
+            .filter(|read| connector.operations.get(*read).is_some_and(|one| one.is_read));
+        let (Some(read), mut emptied) = (read, 0) else { return Ok(None) };
+        let mut after: Option<EntityId> = None;
+        for _ in 0..PAGES_MAX {
+            let heads = self.journal.heads(record.kind(), after.as_ref().map(EntityId::key), PAGE).await;
+            let heads = heads.map_err(|error| error.to_string())?;
+            for head in
+                heads.iter().filter(|head| head.entity != *record && head.entity.region() == record.region())
+            {
+                let Some(state) = self.router.state(&head.entity).await.map_err(|error| error.to_string())?
+                else {
+                    continue;
+                };
+                let copy = recall_copy(&state, &subscription.system)
+                    .filter(|copy| !copy.is_gone && copy.fields.path(field).is_some());
+                let (Some(copy), Some(id)) = (copy, state.field(&subscription.id_path())) else { continue };
+                let result =
+                    self.dispatcher.read(&connector.name, read, &Value::map([("id", id.clone())])).await;
+                let result = result.map_err(|error| format!("{error:?}"))?;
+                let Some(now) = result
+                    .get("record")
+                    .filter(|now| now.get(field.split('.').next().unwrap_or_default()).is_some())
+                else {
+                    continue;
+                };
+                let is_lost = |lost: &str| {
+                    field.starts_with(lost) && matches!(field.as_bytes().get(lost.len()), None | Some(b'.'))
+                };
+                if !list_cleared(now, &copy.fields).iter().any(|lost| is_lost(lost)) {
+                    return Ok(Some(true));
+                }
+                emptied += 1;
+                if emptied == WITNESSES_MAX {
+                    return Ok(Some(false));
+                }
+            }
+            after = heads.get(PAGE - 1).map(|last| last.entity.clone());
+            if after.is_none() {
+                break;
+            }
+        }
+        // One other record may have been emptied together with this one.
+        Ok((emptied > 1).then_some(false))
+    }
+}
