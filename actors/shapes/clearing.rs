@@ -139,10 +139,21 @@ impl SystemShapes {
                 absences.members.iter().filter(|one| is_similar(&one.read.name, name)).collect();
             // A witness settles a wrong suspicion at once. Without one, an empty member is the likelier cause.
             if suspects.is_empty() && (record.is_some() || absences.empty.is_empty()) {
-                suspects = absences.members.iter().filter(|one| state.has_seen(&one.read.name)).collect();
+                // A member that was never there may be misspelt, until the mapping has done without it for a while.
+                let is_untried = |one: &AbsentMember| {
+                    let member = &state.streams[&one.stream].members[one.at];
+                    record.is_some() && (member.counts.absent <= FAMILIAR || member.suspicion.is_some())
+                };
+                suspects = absences
+                    .members
+                    .iter()
+                    .filter(|one| state.has_seen(&one.read.name) || is_untried(one))
+                    .collect();
             }
             suspects.retain(|one| state.streams[&one.stream].members[one.at].seen_at <= since);
-            let suspect = suspects.into_iter().max_by_key(|one| one.unbroken)?;
+            let suspect = suspects.into_iter().max_by_key(|one| {
+                (state.streams[&one.stream].members[one.at].suspicion.is_some(), one.unbroken)
+            })?;
             if let Some(record) =
                 record.filter(|_| state.witnesses.iter().all(|(known, _)| known.field != *field))
             {

@@ -162,6 +162,17 @@ impl SystemShapes {
             .any(|member| member.suspicion.is_some())
     }
 
+    /// Returns true if a suspicion that was loaded has held nothing here yet, so that it may be over.
+    pub fn has_idle_suspicions(&self) -> bool {
+        let state = self.state.lock();
+        let mut suspicions = state
+            .streams
+            .values()
+            .flat_map(|stream| &stream.members)
+            .filter_map(|one| one.suspicion.as_ref());
+        suspicions.any(|one| one.held_at.is_none())
+    }
+
     /// Takes a person's word, given `at`, that the changes with these labels are as they should be.
     pub fn accept(&self, labels: &[&str], at: Timestamp, now: Timestamp) {
         self.end_suspicions(|stream, index| {

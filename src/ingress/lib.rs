@@ -106,6 +106,17 @@ pub trait StoredMessages: fmt::Debug + Send + Sync + 'static {
     /// Returns the message in record `seq` of an entity, or `None` if it is no longer stored.
     async fn read(&self, entity: &EntityId, seq: u64) -> Result<Option<Envelope>, DeliverError>;
 
+    /// Returns the newest message of `source` that an entity has got, if that arrived after `since`.
+    #[doc(hidden)]
+    async fn find_later(
+        &self,
+        _entity: &EntityId,
+        _source: &str,
+        _since: syncline_model::time::Timestamp,
+    ) -> Result<Option<Envelope>, DeliverError> {
+        Ok(None)
+    }
+
     /// Returns the values that a message of `source` would replace in a record of master data; `None` if it would replace none.
     #[doc(hidden)]
     async fn read_copy(&self, _entity: &EntityId, _source: &str) -> Result<Option<Value>, DeliverError> {

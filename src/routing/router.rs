@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use syncline_actors::entity::State;
-use syncline_actors::envelope::Envelope;
+use syncline_actors::envelope::{Body, Envelope};
 use syncline_actors::id::{EntityId, NodeId, ShardId};
 use syncline_actors::inbox::{InboxOverview, OverviewQuery};
 use syncline_actors::placement::Regions;
@@ -346,6 +346,22 @@ impl StoredMessages for Router {
 
     async fn read_copy(&self, entity: &EntityId, source: &str) -> Result<Option<Value>, DeliverError> {
         self.load_copy(entity, source, true).await
+    }
+
+    async fn find_later(
+        &self,
+        entity: &EntityId,
+        source: &str,
+        since: Timestamp,
+    ) -> Result<Option<Envelope>, DeliverError> {
+        const RECENT: u16 = 64;
+        let Some(state) = self.state(entity).await? else { return Ok(None) };
+        let records =
+            self.host.timeline(entity, state.seq.saturating_sub(RECENT.into()) + 1, RECENT.into()).await?;
+        let mut messages = records.into_iter().rev().map(|record| record.envelope);
+        Ok(messages.find(|one| {
+            *one.source == *source && one.at > since && matches!(one.body, Body::Event(_) | Body::Command(_))
+        }))
     }
 }
 

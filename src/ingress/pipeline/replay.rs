@@ -145,7 +145,8 @@ impl Ingress {
             let hash = hex::encode(Sha256::digest(message.raw));
             let (id, dedupe) = identity.map_or((&hash, &hash), |identity| (&identity.id, &identity.dedupe));
             let event_type = identity.ok().and_then(|identity| identity.event_type.as_deref());
-            let map = || self.interpret(receiver, kept, (id, dedupe), event_type, message);
+            let at = held_since.unwrap_or_else(|| self.clock.now());
+            let map = || self.interpret(receiver, kept, (id, dedupe, at), event_type, message);
             // A person who retries a message has decided about it.
             let watched = match held_since {
                 Some(_) => watch_mapping(
@@ -158,6 +159,9 @@ impl Ingress {
             };
             let Ok((mapped, absences)) = watched else { return Ok(None) };
             for envelope in mapped.map_err(not_understood)? {
+                if held_since.is_some() && self.is_superseded(&receiver.source, &envelope).await? {
+                    continue;
+                }
                 if let Some(absences) = &absences
                     && self
                         .find_clearing(&receiver.source, (&envelope, absences), held_since)
@@ -242,7 +246,7 @@ impl Ingress {
         &self,
         receiver: &SourceReceiver,
         kept: &ReplayInput<'_>,
-        (id, dedupe): (&str, &str),
+        (id, dedupe, at): (&str, &str, Timestamp),
         event_type: Option<&str>,
         message: &RawMessage<'_>,
     ) -> Result<Vec<Envelope>, String> {
@@ -264,7 +268,7 @@ impl Ingress {
             body: &body,
             outer: outer.as_ref().map(|outer| outer as &dyn LazyValue),
             headers: kept.headers,
-            at: self.clock.now(),
+            at,
             traceparent: None,
             is_untyped,
             evidence: kept.evidence.clone(),

@@ -7,10 +7,11 @@ use syncline_base::deliver::DeliverError;
 use syncline_model::builtin::letter::Letter;
 use syncline_model::envelope::Envelope;
 use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 use syncline_shapes::{Absences, HeldDocument, ReadLog, Visit, list_cleared};
 
-use crate::Ingress;
 use crate::source::SourceDef;
+use crate::{Ingress, ReplayError};
 
 /// The class of such messages in quarantine.
 pub const CHANGED: &str = "changed";
@@ -56,14 +57,47 @@ impl Ingress {
         let Some(copy) = self.messages.read_copy(&message.subject, &source.name).await? else {
             return Ok(None);
         };
-        let Some(data) = message.body.data() else { return Ok(None) };
-        let letter = Letter::from_value(data).ok().filter(|letter| letter.to == message.subject);
-        let data = letter.as_ref().and_then(|letter| letter.body.data()).unwrap_or(data);
-        let cleared = list_cleared(data.get("record").unwrap_or(data), &copy);
+        let cleared = list_cleared(&read_fields(message), &copy);
         let visit = Visit { now: self.clock.now(), held_since, is_mapped: true };
         Ok(source
             .shapes
             .judge_clearing(absences, &cleared, None, visit)
             .map(|held| describe_hold(source, &held)))
     }
+
+    /// Returns true if a later message about a record of master data has said all that this one says.
+    ///
+    /// # Errors
+    /// If there is a later one that has not: only a person knows what holds then.
+    pub(super) async fn is_superseded(
+        &self,
+        source: &SourceDef,
+        message: &Envelope,
+    ) -> Result<bool, ReplayError> {
+        if self.messages.read_copy(&message.subject, &source.name).await?.is_none() {
+            return Ok(false);
+        }
+        let Some(later) = self.messages.find_later(&message.subject, &message.source, message.at).await?
+        else {
+            return Ok(false);
+        };
+        let (own, later) = (read_fields(message), read_fields(&later));
+        let said: Vec<_> =
+            own.as_map().into_iter().flatten().map(|(name, _)| later.get(name).is_some()).collect();
+        match (!said.contains(&false), said.contains(&true)) {
+            (false, true) => Err(ReplayError::Rejected(format!(
+                "a later message has changed {} while this one waited; retry this one if it still holds, or resolve it",
+                message.subject
+            ))),
+            (all, any) => Ok(all && any),
+        }
+    }
+}
+
+/// Returns the members of a message that may become fields, also if it goes through a cross-reference.
+fn read_fields(message: &Envelope) -> Value {
+    let data = message.body.data().unwrap_or(&Value::Null);
+    let letter = Letter::from_value(data).ok().filter(|letter| letter.to == message.subject);
+    let data = letter.as_ref().and_then(|letter| letter.body.data()).unwrap_or(data);
+    data.get("record").unwrap_or(data).clone()
 }

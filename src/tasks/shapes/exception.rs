@@ -60,7 +60,14 @@ impl ShapeWatch {
         let open = newest.filter(|(_, state)| state.ending.is_none());
         let known = open.as_ref().map(|(_, state)| read_texts(state, "labels")).unwrap_or_default();
         let due = self.list_due(name, false);
-        if due.iter().any(|change| !known.contains(&change.label.as_str())) {
+        let is_unsure = now.since(self.started_at) < EXPIRY
+            && self.list_doors_of(name).any(|shapes| shapes.has_idle_suspicions());
+        let is_mended = |label: &&str| due.iter().all(|change| change.label != *label);
+        let has_fewer = !due.is_empty()
+            && !is_unsure
+            && known.iter().any(is_mended)
+            && !self.is_held_elsewhere(name).await?;
+        if has_fewer || due.iter().any(|change| !known.contains(&change.label.as_str())) {
             // Another node may know better, and a restart must find the suspicion.
             for change in &due {
                 self.list_doors_of(name).for_each(|shapes| shapes.mark_dirty(&change.stream));
@@ -69,16 +76,10 @@ impl ShapeWatch {
             self.note_holding(name, true).await?;
             let next = EntityId::new(CHANGE, &format!("{name}:{:06}", number + 1))
                 .map_err(|error| error.to_string())?;
-            return self
-                .report_changes(
-                    name,
-                    open.as_ref().map_or(next, |(id, _)| id.clone()),
-                    open.as_ref().map(|(_, state)| state),
-                )
-                .await;
+            let (entity, seq) = open.as_ref().map_or((next, 0), |(id, state)| (id.clone(), state.seq));
+            let kept = open.as_ref().map(|(_, state)| state).filter(|_| !has_fewer);
+            return self.report_changes(name, (entity, seq), kept).await;
         }
-        let is_unsure = now.since(self.started_at) < EXPIRY
-            && self.list_doors_of(name).any(|shapes| shapes.has_suspicions());
         if open.is_some() {
             self.open.insert(name.clone());
         }
@@ -108,10 +109,11 @@ impl ShapeWatch {
         changes.filter(|change| change.is_holding && change.is_due).collect()
     }
 
+    /// Adds this node's changes to those that the exception keeps. `seq` is its last journal entry, so that of two nodes one succeeds.
     async fn report_changes(
         &mut self,
         name: &Arc<str>,
-        entity: EntityId,
+        (entity, seq): (EntityId, u64),
         open: Option<&State>,
     ) -> Result<(), String> {
         let [mut labels, mut sentences] =
@@ -140,8 +142,7 @@ impl ShapeWatch {
             ("changes", Value::list(sentences.into_iter().map(Value::from))),
         ]);
         self.open.insert(name.clone());
-        self.send(entity, format!("noticed:{}", open.map_or(0, |state| state.seq)), "change.noticed", data)
-            .await
+        self.send(entity, format!("noticed:{seq}"), "change.noticed", data).await
     }
 
     async fn send(&self, entity: EntityId, id: String, name: &str, data: Value) -> Result<(), String> {

@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use syncline_actors::decide::recall_copy;
 use syncline_actors::id::EntityId;
+use syncline_actors::subscription::Subscription;
 use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
+use syncline_connector::contract::ConnectorDef;
 use syncline_journal::SharedJournal;
 use syncline_outbox::Dispatcher;
 use syncline_routing::Router;
@@ -14,7 +16,7 @@ use syncline_shapes::{WitnessRequest, list_cleared};
 use super::{LOOK, PAGE, ShapeWatch};
 
 /// Maximum number of records that are read in the system for one field.
-const WITNESSES_MAX: usize = 3;
+const WITNESSES_MAX: usize = 8;
 
 /// Maximum number of pages of records in which they are looked for.
 const PAGES_MAX: usize = 20;
@@ -60,24 +62,48 @@ impl Witnesses {
     }
 
     /// Returns whether other records still have the field; `None` if there are too few to tell.
-    async fn ask(
-        &self,
-        connector: &syncline_connector::contract::ConnectorDef,
-        request: &WitnessRequest,
-    ) -> Result<Option<bool>, String> {
-        let WitnessRequest { record, field } = request;
-        let Some(subscription) = connector.subscribes.get(record.kind()) else { return Ok(None) };
+    async fn ask(&self, connector: &ConnectorDef, request: &WitnessRequest) -> Result<Option<bool>, String> {
+        let field = request.field.as_str();
+        let Some(subscription) = connector.subscribes.get(request.record.kind()) else { return Ok(None) };
         let read = subscription
             .read
             .as_ref()
             .filter(|read| connector.operations.get(*read).is_some_and(|one| one.is_read));
         let (Some(read), mut emptied) = (read, 0) else { return Ok(None) };
-        let mut after: Option<EntityId> = None;
+        for (id, copy) in self.list_witnesses(subscription, request).await? {
+            let result = self.dispatcher.read(&connector.name, read, &Value::map([("id", id)])).await;
+            let result = result.map_err(|error| format!("{error:?}"))?;
+            // It may be gone, or merged into another.
+            let root = field.split('.').next().unwrap_or_default();
+            let Some(now) = result.get("record").filter(|now| now.get(root).is_some()) else { continue };
+            let is_lost = |lost: &str| {
+                field.strip_prefix(lost).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+            };
+            if !list_cleared(now, &copy).iter().any(|lost| is_lost(lost)) {
+                return Ok(Some(true));
+            }
+            emptied += 1;
+        }
+        // One other record may have been emptied together with this one.
+        Ok((emptied > 1).then_some(false))
+    }
+
+    /// Returns the id and the known values of other records that have the field there. Those with a call under way come last, since they
+    /// may have been emptied too.
+    async fn list_witnesses(
+        &self,
+        subscription: &Subscription,
+        request: &WitnessRequest,
+    ) -> Result<Vec<(Value, Value)>, String> {
+        let WitnessRequest { record, field } = request;
+        let (mut idle, mut busy, mut after) = (Vec::new(), Vec::new(), None::<EntityId>);
         for _ in 0..PAGES_MAX {
             let heads = self.journal.heads(record.kind(), after.as_ref().map(EntityId::key), PAGE).await;
             let heads = heads.map_err(|error| error.to_string())?;
+            // Neighbours are often edited together, so every seventh goes first.
+            let spread = (0..7).flat_map(|start| heads.iter().skip(start).step_by(7));
             for head in
-                heads.iter().filter(|head| head.entity != *record && head.entity.region() == record.region())
+                spread.filter(|head| head.entity != *record && head.entity.region() == record.region())
             {
                 let Some(state) = self.router.state(&head.entity).await.map_err(|error| error.to_string())?
                 else {
@@ -85,25 +111,10 @@ impl Witnesses {
                 };
                 let copy = recall_copy(&state, &subscription.system)
                     .filter(|copy| !copy.is_gone && copy.fields.path(field).is_some());
-                let (Some(copy), Some(id)) = (copy, state.field(&subscription.id_path())) else { continue };
-                let result =
-                    self.dispatcher.read(&connector.name, read, &Value::map([("id", id.clone())])).await;
-                let result = result.map_err(|error| format!("{error:?}"))?;
-                let Some(now) = result
-                    .get("record")
-                    .filter(|now| now.get(field.split('.').next().unwrap_or_default()).is_some())
-                else {
-                    continue;
-                };
-                let is_lost = |lost: &str| {
-                    field.starts_with(lost) && matches!(field.as_bytes().get(lost.len()), None | Some(b'.'))
-                };
-                if !list_cleared(now, &copy.fields).iter().any(|lost| is_lost(lost)) {
-                    return Ok(Some(true));
-                }
-                emptied += 1;
-                if emptied == WITNESSES_MAX {
-                    return Ok(Some(false));
+                let witness = state.field(&subscription.id_path()).cloned().zip(copy.map(|copy| copy.fields));
+                if state.pending.is_empty() { &mut idle } else { &mut busy }.extend(witness);
+                if idle.len() == WITNESSES_MAX {
+                    return Ok(idle);
                 }
             }
             after = heads.get(PAGE - 1).map(|last| last.entity.clone());
@@ -111,7 +122,6 @@ impl Witnesses {
                 break;
             }
         }
-        // One other record may have been emptied together with this one.
-        Ok((emptied > 1).then_some(false))
+        Ok(idle.into_iter().chain(busy).take(WITNESSES_MAX).collect())
     }
 }
