@@ -20,6 +20,7 @@ mod compile;
 mod eval;
 mod fault;
 mod functions;
+mod inference;
 mod known;
 mod money;
 mod nesting;
@@ -35,6 +36,8 @@ mod val;
 pub(crate) use compile::lint_function;
 use eval::Evaluator;
 use fault::EvalFault;
+#[doc(hidden)]
+pub use inference::{Inferred, InferredScope, InferredTypes, NameChecker};
 use known::KnownType;
 use node::ExprNode;
 use syntax::parse_source;

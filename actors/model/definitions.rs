@@ -11,15 +11,19 @@ mod function;
 pub mod keys;
 mod leaving;
 mod outline;
+mod received;
 mod role;
 mod table_type;
 mod type_parser;
+mod written_type;
 
 pub use data_type::{DataType, Misfit, ShapeMember, ShapeMembers};
 pub use function::{FunctionBody, SignatureKind, SignatureType, TypedFunction};
 pub use leaving::LeavingFields;
 pub use outline::ValueOutline;
+pub use received::{RECEIVES, ReceivedTypes};
 pub use role::{BusinessRole, RoleOperation};
+pub use written_type::{ANY_KEY, WrittenType};
 
 /// The types, functions, named expressions and roles of an integration.
 #[derive(Debug, Clone, Default)]
@@ -30,6 +34,8 @@ pub struct SharedDefinitions {
     pub written_types: BTreeMap<String, Arc<YamlNode>>,
     /// The types that are no part of a process's version.
     pub unversioned_types: BTreeSet<String>,
+    /// The objects of other systems, and where they come in.
+    pub received: Arc<ReceivedTypes>,
     /// The functions.
     pub functions: BTreeMap<String, Arc<TypedFunction>>,
     /// The named expressions.

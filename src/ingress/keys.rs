@@ -65,6 +65,7 @@ pub static MESSAGE_TYPE: KeyTable = KeyTable {
     intro: "In `messages` of a source, by type. See [schema versions](../guides/changes.md#schema-versions).",
     keys: &[
         Key::optional("version", "expression: the version of the schema; `1` by default"),
+        Key::optional("receives", "the type of its body, [declared](roles.md#declaring-what-a-system-sends) for `lint`"),
         Key::optional("schemas", "the schema file of each version, below `schemas/`"),
         Key::optional("compatibility", "what must hold between versions: `backward` (default), `forward`, `full`, each also with `_transitive`, or `none`. Long form").or_type("string").members(&[
             Key::mandatory("mode", ""),

@@ -20,6 +20,7 @@ mod encodings;
 mod exchanges;
 mod loops;
 mod migrations;
+mod names;
 mod notices;
 mod polls;
 mod processes;
@@ -53,10 +54,18 @@ pub(crate) fn load_files(
     let overlays = Overlay::read_all(files, named, &reader);
     let environments = overlays.keys().cloned().collect();
     let overlay = Overlay::choose(overlays, environment, &named(ENVIRONMENTS), &reader);
-    let reader = read_guides(files, named, tables::read_tables(files, named, &overlay, reader))
+    let reader = read_guides(files, named, tables::read_tables(files, named, documents, &overlay, reader))
         .with_documents(documents.clone());
-    let integration = Loader { reader: &reader, files, named, protocols, overlay, unread: BTreeSet::new() }
-        .load_all(environment, environments);
+    let integration = Loader {
+        reader: &reader,
+        files,
+        named,
+        protocols,
+        overlay,
+        unread: BTreeSet::new(),
+        documents: names::LoadedDocuments::default(),
+    }
+    .load_all(environment, environments);
     (integration, reader.into_problems())
 }
 
@@ -79,6 +88,7 @@ struct Loader<'l> {
     overlay: Overlay,
     /// Kinds of files that could not be parsed. References to these kinds are not reported as unknown.
     unread: BTreeSet<&'static str>,
+    documents: names::LoadedDocuments,
 }
 
 impl<'l> Loader<'l> {
@@ -151,6 +161,7 @@ impl<'l> Loader<'l> {
         self.check_notice_teams(&integration);
         self.check_overlay(&integration);
         self.check_crossings(&integration);
+        self.check_names(&integration.catalog);
         integration
     }
 

@@ -8,7 +8,8 @@ pub static TYPES: KeyTable = KeyTable {
     title: "Types",
     intro: "`types/<name>.yaml`. See [types](roles.md#types).",
     keys: &[
-        Key::optional("types", "by name: a type, `[type]` for a list, or `{member: type, optional?: type}`"),
+        Key::optional("types", "by name: a type, `[type]` for a list, words as `open | paid`, or `{member: type, optional?: type}`"),
+        Key::optional("objects", "by name: the members of [another system's object](roles.md#declaring-what-a-system-sends)"),
         Key::optional("tables", "by table: its [typed columns](expressions.md#typed-columns), each `country`, `rate`, `code`, `text` or a list of choices; `name?` may be empty"),
         Key::optional("unversioned", "names of types that are not part of a process's version: a change applies to running records"),
     ],

@@ -18,6 +18,8 @@ pub struct BusinessRole {
     pub name: Arc<str>,
     /// Its operations, by name.
     pub operations: BTreeMap<Arc<str>, RoleOperation>,
+    /// Its operations as they are written.
+    pub written: Arc<YamlNode>,
     /// The connector that fills it, and the place that says so.
     pub filler: Option<Spanned<Arc<str>>>,
     /// The fields with text without which a central connector cannot fill it; `None` if none can.
@@ -82,6 +84,7 @@ impl SharedDefinitions {
         let role = BusinessRole {
             name: name.value.as_str().into(),
             operations,
+            written: Arc::new(root.node().get("operations").unwrap_or_else(|| root.node()).clone()),
             filler: None,
             leaves,
             leaving: None,

@@ -1,4 +1,4 @@
-//! Parses types: a word, `[type]`, or `{member: type, optional?: type}`.
+//! Parses types: a name, `word | word`, `[type]`, or `{member: type, optional?: type}`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,11 @@ const WORDS: [(&str, DataType); 8] = [
     ("any", DataType::Any),
 ];
 
-fn find_built_in(word: &str) -> Option<DataType> {
+pub(super) fn list_built_in<'w>() -> impl Iterator<Item = &'w str> + Clone {
+    WORDS.map(|(word, _)| -> &'w str { word }).into_iter().chain(["list"])
+}
+
+pub(super) fn find_built_in(word: &str) -> Option<DataType> {
     let found = WORDS.iter().find(|(own, _)| *own == word).map(|(_, kind)| kind.clone());
     found.or_else(|| (word == "list").then(|| DataType::List(Arc::default())))
 }
@@ -28,14 +32,27 @@ fn find_built_in(word: &str) -> Option<DataType> {
 impl SharedDefinitions {
     /// Adds the types of all files in `types/`, which may refer to each other in any order.
     pub fn read_types(&mut self, files: &[Item<'_>]) {
-        let (mut entries, mut unversioned) = (Vec::new(), Vec::new());
+        let (mut entries, mut unversioned, mut objects) = (Vec::new(), Vec::new(), Vec::new());
         for mut top in files.iter().filter_map(Item::fields) {
             entries.extend(top.optional_entries("types"));
+            objects.extend(top.optional_entries("objects"));
             unversioned.extend(top.optional_list("unversioned"));
             self.read_table_types(&mut top);
             top.finish();
         }
+        self.add_objects(&objects);
+        for (name, item) in entries.iter().filter(|(name, _)| self.received.objects.contains_key(&name.value))
+        {
+            name.refuse(
+                item.reader(),
+                format!("`{}` is also an object", name.value),
+                "give one of them another name",
+            );
+        }
         self.add_types(entries);
+        for (_, object) in &objects {
+            self.check_object(object, false);
+        }
         for item in unversioned {
             let Some(Spanned { value: name, .. }) = item.text() else { continue };
             if !self.types.contains_key(&name) {
@@ -94,6 +111,8 @@ struct TypeParser<'p, 'n> {
 impl TypeParser<'_, '_> {
     fn parse(&mut self, item: &Item<'_>) -> DataType {
         match &item.node().kind {
+            // Only `lint` knows the words, since systems add values.
+            YamlKind::Text(words) if words.contains('|') => DataType::Text,
             YamlKind::Text(name) => self.resolve(name, item),
             YamlKind::List(items) if items.len() == 1 => {
                 DataType::List(Arc::new(item.list().map(|items| self.parse(&items[0])).unwrap_or_default()))
@@ -129,7 +148,7 @@ impl TypeParser<'_, '_> {
         }
         let Some(item) = self.written.get(name) else {
             let named = self.known.keys().chain(self.written.keys()).map(String::as_str);
-            let names = WORDS.iter().map(|(word, _)| *word).chain(["list"]).chain(named);
+            let names = list_built_in().chain(named);
             at.refuse(format!("there is no type `{name}`"), suggest_among(name, names));
             return DataType::Any;
         };

@@ -151,6 +151,21 @@ impl<'n> Item<'n> {
         self.node.kind == YamlKind::Null
     }
 
+    /// Returns the value of a key, if this is a map that has it. Reports nothing.
+    #[doc(hidden)]
+    pub fn find(&self, key: &str) -> Option<Self> {
+        Some(Self::at(self.node.get(key)?, path_of_key(&self.path, key), self.reader))
+    }
+
+    /// Returns the entries of the map under a key; none if there is no such map. Reports nothing.
+    #[doc(hidden)]
+    pub fn list_entries_of(&self, key: &str) -> Vec<(Spanned<String>, Self)> {
+        self.find(key)
+            .filter(|map| map.node.as_map().is_some())
+            .and_then(|map| map.entries())
+            .unwrap_or_default()
+    }
+
     /// Reports an error at this position.
     pub fn refuse(&self, message: impl Into<String>, fix: impl Into<String>) {
         self.reader.note(Problem::error(self.place().clone(), self.path.clone(), message).fix(fix));

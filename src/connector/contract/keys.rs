@@ -68,6 +68,8 @@ pub static CONNECTOR: KeyTable = KeyTable {
         Key::optional("operations", "[what can be called](#operations); a broker that is only read needs none; `{}` for a [schema registry](formats.md#schema-registry)").by_name().table(&OPERATION),
         Key::optional("fills", "a role whose [shared operations](roles.md#shared-operations) it gets").members(FILLS),
         Key::optional("outcomes", "[outcomes](#outcomes) of all operations, tried after their own").in_list().table(&OUTCOME),
+        Key::optional("receives", "the members that any of its answers may have, such as those of an error, [declared](roles.md#declaring-what-a-system-sends) for `lint`"),
+        Key::optional("objects", "by name: the objects of the system, as in a file of [types](#types)"),
         Key::optional("strict", "`true`: a 2xx answer without [the declared shape](connectors.md#unexpected-answers) is `unclear`, not a success"),
         Key::optional("checks", "[steps](#steps-of-an-operation) that only read, for `syncline connectors check`").by_name().table(&STEP),
         Key::optional("subscribes", "[master data](#subscribes) whose changes this system wants").by_name().table(&SUBSCRIPTION),
@@ -232,6 +234,7 @@ pub static OPERATION: KeyTable = KeyTable {
         Key::optional("steps", "instead of a request: [calls of other operations](#steps-of-an-operation), in order").by_name().table(&STEP),
         Key::optional("input", "[types](roles.md#types); an operation that fills a role has the role's"),
         Key::optional("returns", "[types](roles.md#types); an operation that fills a role has the role's"),
+        Key::optional("receives", "the type of the answer's body, [declared](roles.md#declaring-what-a-system-sends) for `lint`"),
         Key::optional("result", "what the process gets: of a 2xx answer that no outcome matches, or of the steps"),
         Key::optional("put", "instead of a request: [writes a file](../systems/files.md#writing-files) of this path, with `body` or `base64`"),
         Key::optional("base64", "with `put`: expression; a text in Base64, which is decoded and written as bytes"),
@@ -255,6 +258,7 @@ pub static OPERATION: KeyTable = KeyTable {
         Key::optional("probe", "the question").members(&[
             Key::group("[request keys](#requests)", "").table(&REQUEST),
             Key::optional("batch", "").table(&BATCH),
+            Key::optional("receives", "the type of the answer's body"),
             Key::mandatory("found", "conditions"),
             Key::mandatory("absent", "conditions"),
             Key::optional("pending", "condition: the system is still working on it. By default 202, or any 2xx if the operation takes 202 as `retry`"),
@@ -326,6 +330,7 @@ pub static STEP: KeyTable = KeyTable {
         Key::optional("unless", "condition: an earlier step shows that it is done"),
         Key::optional("call", "an operation of the connector, and its input"),
         Key::optional("with", "an operation of the connector, and its input"),
+        Key::optional("receives", "the type of the call's result, [declared](roles.md#declaring-what-a-system-sends) for `lint`"),
         Key::optional("known", "expression: the answer of a reading `call` if it is known, else null; only the first attempt relies on it"),
         Key::optional("cache", "how long a node may reuse the answer of a reading `call` for the same input"),
         Key::optional("expect", "what must hold, or the operation fails").in_list().members(&[

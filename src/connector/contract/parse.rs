@@ -117,6 +117,8 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     let link = fields.optional("link").and_then(|item| RecordLink::read(&item));
     // The node reads this file, and checks the statements against it.
     fields.optional_text("schema");
+    types::pass_over_received(&mut fields);
+    fields.optional_entries("objects");
     let formats = TemplateFormats::parse(&mut fields, &TemplateFormats::default());
     let aws_service = auth.auth.as_ref().and_then(super::ConnectorAuth::aws_service);
     let spec = base_url
@@ -514,6 +516,7 @@ fn parse_operation(
     defaults: &OperationDefaults<'_>,
 ) -> Option<OperationDef> {
     let mut fields = item.fields()?;
+    types::pass_over_received(&mut fields);
     let formats = TemplateFormats::parse(&mut fields, &defaults.formats);
     let writes = files::has_action(&mut fields);
     let publishes = fields.node("publish").is_some();
@@ -878,6 +881,7 @@ fn parse_probe(
     defaults: &OperationDefaults<'_>,
     is_job: bool,
 ) -> Option<Probe> {
+    types::pass_over_received(&mut fields);
     let formats = TemplateFormats::parse(&mut fields, formats);
     let request = if fields.node("sql").is_some() {
         sql::parse_probe(&mut fields)

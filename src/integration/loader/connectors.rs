@@ -40,6 +40,7 @@ impl Loader<'_> {
                 self.report_error(&node, "connector", message, "give one of them another name, or delete it");
                 continue;
             }
+            self.documents.connectors.insert(connector.name.to_string(), node);
             connectors.insert(connector.name.clone(), connector);
         }
         connectors

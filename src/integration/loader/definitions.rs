@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use syncline_connector::contract::{self, ConnectorDef, RoleKit, SharingRole};
-use syncline_model::definitions::SharedDefinitions;
-use syncline_model::document::{Item, Place, Problem, Reader, YamlNode};
+use syncline_model::definitions::{RECEIVES, SharedDefinitions};
+use syncline_model::document::{Item, ParsedDocuments, Place, Problem, Reader, YamlNode};
 
 use super::Loader;
 use crate::files::{COMPANY, Files};
@@ -14,6 +14,7 @@ use crate::files::{COMPANY, Files};
 pub(super) fn read_definitions(
     files: &Files,
     named: &dyn Fn(&str) -> String,
+    documents: &ParsedDocuments,
     reader: &Reader,
 ) -> SharedDefinitions {
     let read = |part: &str, keys: &[&str]| -> Vec<YamlNode> {
@@ -21,8 +22,15 @@ pub(super) fn read_definitions(
         of_part.filter_map(|(file, text)| read_if_meant(reader, &named(file), text, keys)).collect()
     };
     let mut all = SharedDefinitions::default();
-    let types = read("types/", &["types", "tables", "unversioned"]);
+    let receivers = read_receivers(files, named, documents);
+    for node in receivers.iter().filter(|node| node.get("connector").is_some()) {
+        all.add_objects(&Item::root(node, reader).list_entries_of("objects"));
+    }
+    let types = read("types/", &["types", "objects", "tables", "unversioned"]);
     all.read_types(&types.iter().map(|node| Item::root(node, reader)).collect::<Vec<_>>());
+    for node in &receivers {
+        all.read_received(&Item::root(node, reader));
+    }
     for node in read("expressions/", &["expressions"]) {
         all.read_expressions(&Item::root(&node, reader));
     }
@@ -38,6 +46,22 @@ pub(super) fn read_definitions(
         all.read_company(&Item::root(&node, reader), &list_operations(files));
     }
     all
+}
+
+/// Parses the connectors and sources that may declare what they receive. A file that is no YAML is reported when it is loaded.
+fn read_receivers(
+    files: &Files,
+    named: &dyn Fn(&str) -> String,
+    documents: &ParsedDocuments,
+) -> Vec<YamlNode> {
+    let quiet = Reader::default().with_documents(documents.clone());
+    let may_declare = |file: &str, text: &str| {
+        (file.starts_with("connectors/") || file.starts_with("sources/"))
+            && !file.ends_with(".test.yaml")
+            && (text.contains(RECEIVES) || has_key(text, "objects"))
+    };
+    let declaring = files.iter().filter(|(file, text)| may_declare(file, text));
+    declaring.filter_map(|(file, text)| quiet.read(&named(file), text)).collect()
 }
 
 /// Reads the roles that have shared operations. A file that is no YAML is reported with the other definitions.

@@ -45,6 +45,7 @@ impl Loader<'_> {
                 let message = format!("version {version} of process `{name}` is defined twice");
                 self.report_error(&node, "version", message, format!("write `version: {}`", version + 1));
             }
+            self.documents.processes.insert((name.to_string(), version), node);
         }
         self.check_close_coverage(&catalog);
         catalog

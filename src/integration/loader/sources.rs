@@ -57,6 +57,7 @@ impl Loader<'_> {
                 continue;
             }
             self.check_reads(&node, &source, schemas);
+            self.documents.sources.push(node);
             sources.insert(source.name.clone(), source);
         }
         sources

@@ -1,7 +1,7 @@
 //! Loads the lookup tables, with the column types that `types/` declares for them.
 
 use syncline_model::document::table::{Table, Tables};
-use syncline_model::document::{Reader, suggest};
+use syncline_model::document::{ParsedDocuments, Reader, suggest};
 
 use super::definitions::read_definitions;
 use crate::environment::Overlay;
@@ -11,10 +11,11 @@ use crate::files::{Files, is_table};
 pub(super) fn read_tables(
     files: &Files,
     named: &dyn Fn(&str) -> String,
+    documents: &ParsedDocuments,
     overlay: &Overlay,
     reader: Reader,
 ) -> Reader {
-    let definitions = read_definitions(files, named, &reader);
+    let definitions = read_definitions(files, named, documents, &reader);
     let tables = files.keys().filter(|name| is_table(name)).map(|file| {
         let name = file.trim_start_matches("tables/").trim_end_matches(".csv");
         let declared =

@@ -178,6 +178,7 @@ fn parse_step(name: &str, fields: &mut Fields<'_>, resolve: &mut Resolve<'_>) ->
         Some(unless)
     });
     let call = fields.optional("call").and_then(|item| resolve(&item, &item.text()?.value));
+    types::pass_over_received(fields);
     let with = fields.optional("with");
     let input = with.as_ref().and_then(|item| parse_tree(item, &names));
     let input = input.unwrap_or_else(|| FormulaTree::Literal(Value::Map(Arc::default())));

@@ -2,10 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use syncline_model::definitions::DataType;
+use syncline_model::definitions::{DataType, RECEIVES};
 use syncline_model::document::{Fields, Item};
 
 use crate::contract::{FormulaTree, OperationDef};
+
+/// Accepts `receives`. The loader reads it with the objects, and a call does not depend on it.
+pub(super) fn pass_over_received(fields: &mut Fields<'_>) {
+    fields.optional(RECEIVES);
+}
 
 /// Parses `input:` and `returns:`. An operation by which the connector fills a role has that role's.
 pub(super) fn apply(fields: &mut Fields<'_>, connector: &str, operation: &mut OperationDef) {
