@@ -13,6 +13,7 @@ fields:
 
 messages:
   shape.learnt: {is: event, starts: true}     # {stream, members}
+  shape.retire: {is: command}                 # the integration no longer has the stream
 
 effects: {}
 
@@ -21,3 +22,6 @@ states:
     waits_for: [shape.learnt]
     on:
       shape.learnt: {set: {stream: data.stream}}
+      shape.retire: {to: retired}
+
+  retired: {end: completed}
