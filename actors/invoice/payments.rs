@@ -172,15 +172,12 @@ impl Invoice {
     /// Reverses the bookings of a payment that is unapplied, one at a time. `None` if nothing is left to reverse, or may be.
     pub(super) fn serve_release(&mut self, turn: &mut Turn<'_>) -> RuleResult<Option<InvoiceStatus>> {
         let Some(release) = &self.release else { return Ok(None) };
+        let can_undo = if release.returned.is_some() { given::can_book_return } else { given::can_reverse };
         let why = if release.done == release.amount {
             Text::default()
         } else if self.is_bound(release)? {
             given::describe_bound_payment(turn)?
-        } else if if release.returned.is_some() {
-            given::can_book_return(turn)?
-        } else {
-            given::can_reverse(turn)?
-        } {
+        } else if can_undo(turn)? {
             return Ok(Some(Reversing));
         } else {
             return Ok(Some(self.hold(NotReversed, given::describe_no_reversal(turn)?)));

@@ -9,7 +9,7 @@ use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind};
 use super::links::{DebtOwner, EntryLinks};
 use super::sheet::TieOutSheet;
 use crate::facts::{AccountKind, BookedEntry, EntryKind, MisplacedRevenue};
-use crate::report::{FindingCause, FindingSubject, write_amount};
+use crate::report::{FindingSubject, write_amount};
 
 /// The kinds of account that are compared one by one, with their rows and their names for people.
 const KINDS: [(AccountKind, RowKind, &str); 2] = [
@@ -71,17 +71,10 @@ fn build_group(
     amount: &MoneyAmount,
     words: String,
 ) -> RecordGroup {
-    let mut group = RecordGroup {
+    let other = links.find_other_business(place).filter(|_| links.owners[place].is_none());
+    RecordGroup {
         records: vec![RecordKey::Entry(place)],
-        flaw: Some(FindingCause::OtherAccount),
-        misapplied: amount.amount,
-        misplacement: Some(words),
-        excuse: links
-            .find_other_business(place)
-            .filter(|_| links.owners[place].is_none())
-            .map_or(GroupExcuse::None, GroupExcuse::OtherBusiness),
-        ..RecordGroup::new(FindingSubject::Entry, row.clone())
-    };
-    group.book(row, links.inputs.facts.entries[place].day, Decimal::ZERO, amount.currency());
-    group
+        excuse: other.map_or(GroupExcuse::None, GroupExcuse::OtherBusiness),
+        ..RecordGroup::of_other_account(FindingSubject::Entry, (row, links.inputs.facts.entries[place].day), amount, words)
+    }
 }

@@ -1,14 +1,15 @@
 //! Finds the chargebacks of settlement files whose money has moved twice. Each booking has its source, so no sum shows that.
 
+use std::collections::BTreeMap;
+
 use jiff::civil::Date;
-use rust_decimal::Decimal;
 
 use super::group::{RecordGroup, RecordKey, RowKind};
 use super::links::EntryLinks;
 use super::matching::StatedMoney;
 use super::providers::is_of_provider;
 use crate::facts::{LOST, ProviderLine, ProviderLineKind};
-use crate::report::{FindingCause, FindingSubject};
+use crate::report::FindingSubject;
 
 /// Returns a group for each chargeback that is both won and booked as lost, and for each that is still disputed although a shop has
 /// refunded its amount.
@@ -36,14 +37,17 @@ pub(super) fn list_doubled(links: &EntryLinks<'_>, stated: &[StatedMoney]) -> Ve
             groups.push(build_group(vec![RecordKey::Provider(place)], end, end.time.day, words));
         }
     }
+    let mut refunds = BTreeMap::<_, Vec<_>>::new();
+    for one in stated.iter().filter(|one| !open.is_empty() && matches!(one.record, RecordKey::Payment(..))) {
+        refunds.entry(one.amount.amount).or_default().push(one);
+    }
     for (place, line) in open {
-        let is_refund = |one: &&StatedMoney| {
-            matches!(one.record, RecordKey::Payment(..))
-                && one.amount == line.amount
+        let is_refund = |one: &&&StatedMoney| {
+            one.amount == line.amount
                 && one.time.day >= line.time.day
                 && is_of_provider(links, one, line)
         };
-        if let Some(refund) = stated.iter().find(is_refund) {
+        if let Some(refund) = refunds.get(&line.amount.amount).into_iter().flatten().find(is_refund) {
             let words = (
                 "have both left the clearing account",
                 "If the chargeback is lost, say so on the page of its line.",
@@ -65,14 +69,6 @@ fn build_group(
     day: Date,
     (fault, hint): (&str, &'static str),
 ) -> RecordGroup {
-    let mut group = RecordGroup {
-        records,
-        flaw: Some(FindingCause::OtherAccount),
-        misapplied: line.amount.amount,
-        misplacement: Some(fault.to_owned()),
-        hint: Some(hint),
-        ..RecordGroup::new(FindingSubject::Payment, RowKind::Charges)
-    };
-    group.book(RowKind::Charges, day, Decimal::ZERO, line.amount.currency());
-    group
+    let group = RecordGroup::of_other_account(FindingSubject::Payment, (RowKind::Charges, day), &line.amount, fault.to_owned());
+    RecordGroup { records, hint: Some(hint), ..group }
 }

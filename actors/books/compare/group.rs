@@ -118,6 +118,18 @@ pub(super) fn to_tax_key(tax: Option<&BookedTax>) -> TaxKey {
 }
 
 impl RecordGroup {
+    /// Creates a group without records for an amount that is on the wrong account. It changes no sum of its row.
+    pub(super) fn of_other_account(subject: FindingSubject, (row, day): (RowKind, Date), amount: &MoneyAmount, words: String) -> Self {
+        let mut group = Self {
+            flaw: Some(FindingCause::OtherAccount),
+            misapplied: amount.amount,
+            misplacement: Some(words),
+            ..Self::new(subject, row.clone())
+        };
+        group.book(row, day, Decimal::ZERO, amount.currency());
+        group
+    }
+
     pub(super) fn new(subject: FindingSubject, main: RowKind) -> Self {
         let (posts, records, excuse) = (Vec::new(), Vec::new(), GroupExcuse::None);
         Self {
