@@ -180,7 +180,7 @@ enum CliCommand {
     Whatif(whatif::Args),
     /// Move running records to another version (dry run unless --apply).
     Migrate(migrate::Args),
-    /// Show messages that differ from their schema.
+    /// Show what has changed in systems' messages and answers.
     Drift(ask::DriftArgs),
     /// List sources, check that no message is missing, control polling.
     #[command(subcommand)]

@@ -308,7 +308,7 @@ pub(super) enum ExceptionsCommand {
     },
 }
 
-/// Shows messages that differ from their schema.
+/// Shows what has changed in systems' messages and answers.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  syncline drift\n  syncline drift --source crm --json")]
 pub(super) struct DriftArgs {

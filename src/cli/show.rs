@@ -293,10 +293,10 @@ fn render_targets(exception: &ExceptionInfo) -> String {
     }
 }
 
-/// Renders the messages that differ from their schema.
+/// Renders the changes in systems' messages and answers.
 pub(super) fn render_drift(report: &DriftReport, out: Printer) -> String {
     if report.items.is_empty() {
-        return "All messages match their schema".to_owned();
+        return "No change was noticed in messages or answers".to_owned();
     }
     let rows = report.items.iter().map(|item| {
         let counts = [item.count, item.held, item.waiting].map(|n| n.to_string());
@@ -307,7 +307,14 @@ pub(super) fn render_drift(report: &DriftReport, out: Printer) -> String {
         let field = if is_file { format!("{}, e.g. {}", item.path, item.said) } else { item.path.clone() };
         [message, item.kind.clone(), field, count, held, waiting, item.entities.join(" ")]
     });
-    out.render_table(&["message", "difference", "field", "seen", "held", "waiting", "entities"], rows)
+    let mut rendered = out.render_table(&["message", "difference", "field", "seen", "held", "waiting", "entities"], rows);
+    let is_change = |kind: &str| matches!(kind, "missing_field" | "type_change" | "new_enum_value");
+    let changes = report.items.iter().filter(|item| is_change(&item.kind));
+    let sentences: std::collections::BTreeSet<_> = changes.map(|item| format!("{}: {}", item.source, item.said)).collect();
+    for (at, sentence) in sentences.iter().enumerate() {
+        let _ = write!(rendered, "{}\n{sentence}", if at == 0 { "\n" } else { "" });
+    }
+    rendered
 }
 
 /// Renders a list of sources.

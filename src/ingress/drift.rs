@@ -115,7 +115,7 @@ pub struct SchemaDrift {
     pub kind: DriftKind,
     /// The place, as a JSON pointer; `*` matches every item of a list.
     pub path: String,
-    /// A description, without the value.
+    /// A description. It has no value but a new word of an `enum`.
     pub said: String,
     /// True if the message is held because of it.
     pub is_held: bool,
@@ -263,7 +263,10 @@ fn describe(kind: DriftKind, path: &str, error: &jsonschema::ValidationError<'_>
     match (kind, error.kind()) {
         (DriftKind::MissingField, _) => format!("{place} is missing"),
         (DriftKind::NewField, _) => format!("{place} is not in the schema"),
-        (DriftKind::NewValue, _) => format!("{place} has a value that the schema does not"),
+        (DriftKind::NewValue, _) => match error.instance().as_str().filter(|value| is_word(value)) {
+            Some(value) => format!("{place} has the value `{value}`, which the schema does not"),
+            None => format!("{place} has a value that the schema does not"),
+        },
         (DriftKind::TypeChange, ValidationErrorKind::Type { kind }) => {
             let wanted = match kind {
                 TypeKind::Single(one) => one.to_string(),
@@ -275,6 +278,12 @@ fn describe(kind: DriftKind, path: &str, error: &jsonschema::ValidationError<'_>
         }
         _ => format!("{place}: {}", error.masked()),
     }
+}
+
+/// Returns true for a value such as `on_hold` or `VOID`, and false for what may be a person's data, such as a name or a number.
+fn is_word(value: &str) -> bool {
+    let is_all = |is_letter: fn(&u8) -> bool| value.bytes().all(|byte| is_letter(&byte) || byte == b'_');
+    value.len() <= 32 && (is_all(u8::is_ascii_lowercase) || is_all(u8::is_ascii_uppercase))
 }
 
 fn type_name(value: &serde_json::Value) -> &'static str {
@@ -331,9 +340,27 @@ pub type DriftKey = (String, String, DriftKind, String);
 #[derive(Debug, Default)]
 pub struct DriftLog {
     seen: Mutex<BTreeMap<DriftKey, DriftRecord>>,
+    /// By source and type, the fields that the first message had beside those of its schema. They are no change.
+    usual: Mutex<BTreeMap<String, BTreeMap<String, Vec<String>>>>,
 }
 
 impl DriftLog {
+    /// Records the differences of a message from its schema, except the accepted fields that its sender has always sent.
+    pub(super) fn record_message(&self, source: &str, event_type: &str, drifts: &[SchemaDrift], at: Timestamp) {
+        let is_extra = |drift: &SchemaDrift| drift.kind == DriftKind::NewField && !drift.is_held;
+        let mut usual = self.usual.lock();
+        if usual.get(source).is_none_or(|types| !types.contains_key(event_type)) {
+            // Beside a missing field, a new one may be its new name.
+            let is_whole = drifts.iter().all(|drift| drift.kind != DriftKind::MissingField);
+            let paths = drifts.iter().filter(|drift| is_whole && is_extra(drift)).map(|drift| drift.path.clone());
+            usual.entry(source.to_owned()).or_default().insert(event_type.to_owned(), paths.collect());
+        }
+        let paths = &usual[source][event_type];
+        let changes: Vec<_> = drifts.iter().filter(|drift| !is_extra(drift) || !paths.contains(&drift.path)).cloned().collect();
+        drop(usual);
+        self.record(source, event_type, &changes, at);
+    }
+
     /// Records the drift of one message.
     pub(super) fn record(&self, source: &str, event_type: &str, drifts: &[SchemaDrift], at: Timestamp) {
         if drifts.is_empty() {

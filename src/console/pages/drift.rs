@@ -1,4 +1,4 @@
-//! The page of messages that differ from their schema.
+//! The page of the changes in systems' messages and answers.
 
 use std::collections::BTreeSet;
 
@@ -23,11 +23,11 @@ pub(super) fn render_page(report: &DriftReport, absent: &BTreeSet<&String>) -> M
     html! {
         div.top { h1 { "Drift" } }
         p.quiet {
-            "Messages that differ from their schema. Seen and held messages are counted by node " (report.node)
-            " since it started, waiting messages on all nodes. After you fix the schema and the mapping, retry the waiting messages: "
+            "What has changed in the messages and answers of other systems, as counted by node " (report.node) " since it started. "
+            "What is held for a change goes on by itself once you deploy a corrected mapping. Retry messages that broke their schema: "
             code { "syncline exceptions retry --class quarantine --source … --type … --dry-run" }
         }
-        @if report.items.is_empty() { p.empty { "All messages match their schema." } }
+        @if report.items.is_empty() { p.empty { "No change was noticed in messages or answers." } }
         @for (word, title) in KINDS {
             @let items: Vec<&DriftInfo> = report.items.iter().filter(|item| item.kind == word).collect();
             @if !items.is_empty() {

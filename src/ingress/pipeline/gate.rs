@@ -405,7 +405,7 @@ fn check_schema(
     let checked = schemas.check(&file.value, received.body, meaning.versions.drift);
     let (Ok(drift) | Err((_, drift))) = &checked;
     if let Some(log) = log {
-        log.record(&source.name, received.event_type, drift, received.at);
+        log.record_message(&source.name, received.event_type, drift, received.at);
     }
     match checked {
         Ok(_) => Ok(Some(version)),

@@ -210,7 +210,7 @@ async fn drift_is_shown_by_kind_with_the_entities_that_wait() {
     let place = |text: &str| answer.text().find(text).expect("it is there");
     assert!(place("Changed types") < place("New fields"), "what holds messages comes first");
     let quiet = Console::open(Fake { is_quiet: true, ..Fake::default() });
-    page(&quiet.get("/drift").await, 200, &["All messages match their schema."]);
+    page(&quiet.get("/drift").await, 200, &["No change was noticed in messages or answers."]);
     let guarded = Console::with_tokens(Fake::default());
     assert_eq!(guarded.get("/drift").await.status(), 401);
 }

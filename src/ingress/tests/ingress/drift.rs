@@ -117,10 +117,11 @@ async fn an_unknown_version_is_quarantined() {
 #[tokio::test]
 async fn a_new_field_is_counted_and_accepted_if_the_content_model_is_open() {
     let world = world(LIFT);
-    let body = br#"{"type":"sold","v":2,"id":"B","price":{"amount":7,"currency":"USD","tier":1},"x/y":1,"lines":[{"sku":"S"},{"sku":"T","n":1},{"n":2}]}"#;
+    world.hook("m0", br#"{"type":"sold","v":2,"id":"B","price":{"amount":7,"currency":"USD"},"always":1}"#).await;
+    let body = br#"{"type":"sold","v":2,"id":"B","price":{"amount":7,"currency":"USD","tier":1},"always":1,"x/y":1,"lines":[{"sku":"S"},{"sku":"T","n":1},{"n":2}]}"#;
     world.hook("m1", body).await;
     world.hook("m2", body).await;
-    assert_eq!(world.deliveries().len(), 2);
+    assert_eq!(world.deliveries().len(), 3);
     let new = |path: &str| (DriftKind::NewField, path.to_owned(), 2, 0);
     assert_eq!(list_drift(&world), [new("/lines/*/n"), new("/price/tier"), new("/x~1y")]);
 }
