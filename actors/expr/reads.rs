@@ -13,16 +13,18 @@ pub struct MemberReads {
     root: &'static str,
     members: BTreeMap<String, bool>,
     is_whole: bool,
+    readers: Vec<Expr>,
 }
 
 impl MemberReads {
     /// Starts with no members of the variable `root`: `data`, `result` or `input`.
     pub fn of(root: &'static str) -> Self {
-        Self { root, members: BTreeMap::new(), is_whole: false }
+        Self { root, members: BTreeMap::new(), is_whole: false, readers: Vec::new() }
     }
 
     /// Adds the members that an expression reads. `is_optional`: the expression is skipped if they are missing.
     pub fn add_expression(&mut self, expr: &Expr, is_optional: bool) {
+        self.readers.push(expr.clone());
         let is_forgiving = is_optional || FORGIVING.iter().any(|word| expr.source().contains(word));
         for path in expr.references().into_iter().filter(|path| path[0] == self.root) {
             match path.get(1) {
@@ -30,6 +32,12 @@ impl MemberReads {
                 None => self.is_whole = true,
             }
         }
+    }
+
+    /// Returns the expressions that were added.
+    #[doc(hidden)]
+    pub fn into_readers(self) -> Vec<Expr> {
+        self.readers
     }
 
     /// Returns each member with true if it is required. `None` if an expression uses the variable as a whole, so that its members are

@@ -354,6 +354,19 @@ pub(crate) fn get_member<'v>(of: &'v Value, name: &str, is_computed: bool) -> Op
     found
 }
 
+/// Notes a read of a path in a value, as far as it leads through a document. `begin` runs before each member of that.
+pub fn note_path(value: &Value, path: &[String], begin: impl Fn()) {
+    if is_on() {
+        path.iter().try_fold(value, |of, name| {
+            if LOG.with_borrow(|log| log.find(of).is_none()) {
+                return of.get(name);
+            }
+            begin();
+            get_member(of, name, false)
+        });
+    }
+}
+
 /// Notes that a text was compared with texts that an expression writes out.
 pub(crate) fn note_comparison<'t>(text: &str, literals: impl Iterator<Item = &'t str> + Clone) {
     if !text.is_empty() && literals.clone().any(|literal| !literal.is_empty()) {

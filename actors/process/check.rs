@@ -740,6 +740,8 @@ fn list_reached<'p>(process: &'p Process, from: &'p str) -> BTreeSet<&'p str> {
 
 pub use masks::find_unmasked_copies;
 pub use owners::{check_subscription, list_owners as owners, report_unknown_fields};
+#[doc(hidden)]
+pub use reads::{collect_data_reads, collect_result_reads};
 pub use reads::{list_data_reads, list_result_reads};
 pub use syncline_expr::reads::MemberReads;
 

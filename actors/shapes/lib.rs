@@ -14,12 +14,14 @@
 mod clearing;
 mod member;
 mod names;
+mod passed;
 mod report;
 mod stored;
 mod stream;
 mod system;
 
 pub use clearing::{Absences, WitnessRequest, list_cleared};
+pub use passed::ProcessReads;
 pub use report::ShapeChange;
 pub use syncline_expr::trace::{ReadLog, note_declared, note_document};
 pub use system::{DocumentDoor, HeldDocument, SystemShapes, Visit};

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -14,6 +13,7 @@ use syncline_model::value::SmolStr;
 
 use crate::clearing::WitnessRequest;
 use crate::member::{Deviation, MemberShape};
+use crate::passed::ProcessReads;
 use crate::stream::StreamShape;
 
 /// Maximum number of streams of a system. Their names come from the integration's files.
@@ -149,7 +149,8 @@ impl SystemState {
 pub struct SystemShapes {
     pub(crate) door: DocumentDoor,
     pub(crate) free: FreeMembers,
-    is_active: AtomicBool,
+    /// Set once it watches.
+    pub(crate) passed: OnceLock<ProcessReads>,
     pub(crate) state: Mutex<SystemState>,
 }
 
@@ -173,13 +174,15 @@ impl SystemShapes {
     }
 
     /// Begins to watch, unless the file says that all members may change.
-    pub fn activate(&self) {
-        self.is_active.store(!self.free.is_all, Ordering::Relaxed);
+    pub fn activate(&self, passed: ProcessReads) {
+        if !self.free.is_all {
+            self.passed.get_or_init(|| passed);
+        }
     }
 
     /// Returns true if documents are to be traced and judged.
     pub fn is_active(&self) -> bool {
-        self.is_active.load(Ordering::Relaxed)
+        self.passed.get().is_some()
     }
 
     /// Compares what was read since the last time with the shapes. Returns why the documents must wait, or else learns from them.

@@ -34,7 +34,9 @@ impl System {
         let shapes =
             SystemShapes::parse(&mut Item::root(&node, &reader).fields().unwrap(), DocumentDoor::Answers);
         assert!(reader.into_problems().is_empty());
-        shapes.activate();
+        let (mut passed, reader) = (ProcessReads::default(), Expr::compile("data.whole.fax", &Names::new(["data"])).unwrap());
+        passed.add_expressions(("customer", "seen"), "data", &[reader]);
+        shapes.activate(passed);
         let mapping = Expr::compile(mapping, &Names::new(["body"])).unwrap();
         Self { shapes, mapping, now: Timestamp(1_000_000), sent: 0 }
     }
@@ -58,7 +60,7 @@ impl System {
         );
         let mapped = log.trace(Some("get".into()), || {
             note_document(&body);
-            self.mapping.eval(&Scope::new().with("body", &body)).ok()
+            self.mapping.eval(&Scope::new().with("body", &body)).ok().inspect(|data| self.shapes.note_passed("customer", "seen", data))
         });
         (log, mapped)
     }
@@ -149,6 +151,13 @@ fn members_are_followed_through_loops_variables_merges_and_computed_names() {
         .learn(3, r#""lines": [{"n": 1, "price_set": {"amount": 1}}]"#);
     assert!(system.send(r#""lines": [{"n": 1, "price_set": {"net_amount": 1}}]"#).is_some());
     assert_eq!(system.shapes.list_changes("crm", None, system.now)[0].path, "lines.*.price_set.amount");
+}
+
+#[test]
+fn of_a_document_that_is_passed_on_whole_the_members_count_that_its_process_reads() {
+    let mut system = System::new("{'id': body.id, 'whole': body}").learn(3, r#""fax": "1", "phone": "2""#);
+    assert_eq!(system.send(r#""fax": "1", "telephone": "2""#), None);
+    assert_eq!(system.send(r#""telefax": "1", "phone": "2""#).unwrap(), "`fax` is missing");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 
 mod exception;
 mod held;
+mod passed;
 mod store;
 mod witnesses;
 
@@ -18,7 +19,7 @@ use syncline_integration::{Files, Integration};
 use syncline_journal::{Error, JournalHead, SharedJournal};
 use syncline_outbox::Dispatcher;
 use syncline_routing::Router;
-use syncline_shapes::SystemShapes;
+use syncline_shapes::{ProcessReads, SystemShapes};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -49,6 +50,8 @@ struct WatchedSystem {
 pub struct WatchedSystems {
     by_name: BTreeMap<Arc<str>, WatchedSystem>,
     files: Arc<Files>,
+    /// The doors that do not watch yet, each with what processes read of its documents.
+    inactive: Vec<(Arc<SystemShapes>, ProcessReads)>,
 }
 
 impl WatchedSystems {
@@ -69,7 +72,7 @@ impl WatchedSystems {
             system.region = system.region.take().or_else(|| region.clone());
             system.doors.push(shapes.clone());
         }
-        Self { by_name, files: integration.files.clone() }
+        Self { by_name, files: integration.files.clone(), inactive: passed::list_process_reads(integration) }
     }
 }
 
@@ -105,7 +108,7 @@ impl ShapeWatch {
         let (loaded, noted, open) = Default::default();
         let mut watch = Self { systems, router, journal, clock, started_at, loaded, noted, open };
         watch.load_shapes().await?;
-        watch.list_doors().for_each(|shapes| shapes.activate());
+        watch.systems.inactive.drain(..).for_each(|(shapes, passed)| shapes.activate(passed));
         Ok(watch)
     }
 

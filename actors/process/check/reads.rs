@@ -15,23 +15,35 @@ pub fn list_data_reads(process: &Process, message: &str) -> Option<BTreeMap<Stri
         let Some(DataType::Shape(shape)) = &process.messages.get(message)?.data else { return None };
         return Some(shape.iter().map(|(name, member)| (name.to_string(), !member.is_optional)).collect());
     }
+    collect_data_reads(process, message).members()
+}
+
+/// Returns the expressions of a process that may read the `data` of `message`.
+#[doc(hidden)]
+pub fn collect_data_reads(process: &Process, message: &str) -> MemberReads {
     let mut reads = MemberReads::of("data");
     add_transitions(&mut reads, list_triggered(process, &Trigger::Message(message.into())));
     if let Some(def) = process.messages.get(message) {
         def.business_key.iter().chain(&def.revision).for_each(|expr| reads.add_expression(expr, true));
     }
-    reads.members()
+    reads
 }
 
 /// Returns the members of `result` that a process reads after `effect` succeeds, as [`MemberReads::members`] does.
 pub fn list_result_reads(process: &Process, effect: &str) -> Option<BTreeMap<String, bool>> {
+    collect_result_reads(process, effect).members()
+}
+
+/// Returns the expressions of a process that may read the `result` of `effect`.
+#[doc(hidden)]
+pub fn collect_result_reads(process: &Process, effect: &str) -> MemberReads {
     let mut reads = MemberReads::of("result");
     add_transitions(&mut reads, list_triggered(process, &Trigger::Effect(effect.into(), OutcomeClass::Ok)));
     if let Some(def) = process.effects.get(effect) {
         let mut see = |expr: &Expr, is_optional: bool| reads.add_expression(expr, is_optional);
         def.keep.iter().for_each(|(_, mapping)| mapping.visit_exprs(&mut see));
     }
-    reads.members()
+    reads
 }
 
 fn add_transitions<'t>(reads: &mut MemberReads, transitions: impl Iterator<Item = &'t Transition>) {

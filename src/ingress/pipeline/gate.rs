@@ -514,7 +514,10 @@ fn evaluate_send(
         event_type: event_type.to_owned(),
         problem: describe_with_fix(&error, error.hint.as_deref()),
     })?;
-    send.data_type.iter().for_each(|kind| syncline_shapes::note_declared(&data, kind));
+    match &send.data_type {
+        Some(kind) => syncline_shapes::note_declared(&data, kind),
+        None => source.shapes.note_passed(&send.process.value, &send.name.value, &data),
+    }
     let data = match &send.data_type {
         Some(kind) => kind.fit(&data).map_err(|misfit| GateError::Mapping {
             event_type: event_type.to_owned(),

@@ -125,6 +125,9 @@ impl ConnectorContext {
             held_since: read_hold(row).map(|(since, _)| since),
             is_mapped,
         };
+        if let Some(result) = result.filter(|_| whole.returns.is_none()) {
+            reads.trace(None, || shapes.note_passed(row.entity.kind(), &row.effect.name, result));
+        }
         let subscription = self.contract.subscribes.get(row.entity.kind());
         let record = result.and_then(|result| result.get("record")).zip(subscription);
         let absences = record.and_then(|_| shapes.list_absences(reads));

@@ -1,0 +1,53 @@
+//! Counts what a process will read of a document that a mapping passes on whole, as with `map: body`.
+
+use std::collections::BTreeMap;
+
+use syncline_expr::Expr;
+use syncline_expr::trace::{note_path, note_reader};
+use syncline_model::value::Value;
+
+use crate::system::SystemShapes;
+
+/// The paths that processes read, by process and by message or effect.
+#[derive(Debug, Default)]
+pub struct ProcessReads(BTreeMap<String, BTreeMap<String, Vec<ProcessRead>>>);
+
+#[derive(Debug)]
+struct ProcessRead {
+    path: Vec<String>,
+    reader: Option<Expr>,
+}
+
+impl ProcessReads {
+    fn find_or_add(&mut self, (process, name): (&str, &str)) -> &mut Vec<ProcessRead> {
+        self.0.entry(process.to_owned()).or_default().entry(name.to_owned()).or_default()
+    }
+
+    /// Adds what expressions read of the variable `root`, for a process and its message or effect.
+    pub fn add_expressions(&mut self, place: (&str, &str), root: &str, readers: &[Expr]) {
+        let reads = self.find_or_add(place);
+        for reader in readers {
+            for path in reader.references().iter().filter(|path| path[0] == root && path.len() > 1) {
+                if reads.iter().all(|known| known.path != path[1..]) {
+                    reads.push(ProcessRead { path: path[1..].to_vec(), reader: Some(reader.clone()) });
+                }
+            }
+        }
+    }
+
+    /// Adds the fields that a sync takes from the member `record`.
+    pub fn add_record<'f>(&mut self, place: (&str, &str), fields: impl Iterator<Item = &'f str>) {
+        let read = |field: &str| ProcessRead { path: vec!["record".to_owned(), field.to_owned()], reader: None };
+        self.find_or_add(place).extend(fields.map(read));
+    }
+}
+
+impl SystemShapes {
+    /// Notes the members that a process will read of a message's data or an effect's result. Call it while a log is kept.
+    pub fn note_passed(&self, process: &str, name: &str, value: &Value) {
+        let reads = self.passed.get().and_then(|passed| passed.0.get(process)?.get(name));
+        for ProcessRead { path, reader } in reads.into_iter().flatten() {
+            note_path(value, path, || reader.iter().for_each(note_reader));
+        }
+    }
+}
