@@ -30,6 +30,8 @@ pub use rehearse::{cases, whatif};
 pub use reports::{close, figures, slo};
 pub use syncline_expr::{self as expr, mapping, reading, subscription, text_template};
 pub use syncline_formats::{self as format, schema};
+#[doc(hidden)]
+pub use syncline_model::builtin::calls;
 pub use syncline_model::builtin::{approval, blob, letter, quarantine};
 pub use syncline_model::document::table;
 pub use syncline_model::entity::search;

@@ -18,6 +18,7 @@ mod ask;
 mod audit;
 mod batch;
 mod bulk;
+mod calls;
 mod case;
 mod client;
 mod close;

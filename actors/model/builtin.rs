@@ -2,6 +2,8 @@
 
 pub mod approval;
 pub mod blob;
+#[doc(hidden)]
+pub mod calls;
 pub mod letter;
 pub mod quarantine;
 
@@ -10,7 +12,7 @@ use crate::builtin::blob::BLOB;
 use crate::builtin::letter::XREF;
 
 /// The processes that are part of the program. Their events come from the program itself, never from a caller.
-pub const BUILTIN: [&str; 25] = [
+pub const BUILTIN: [&str; 26] = [
     CLOSE_SIGN_OFF,
     "quarantine",
     "poll",
@@ -26,6 +28,7 @@ pub const BUILTIN: [&str; 25] = [
     CONNECTION,
     XREF,
     BLOB,
+    calls::KEPT_CALLS,
     STATEMENT_CHAIN,
     STATEMENT_DAY,
     RECORD_SYNC,

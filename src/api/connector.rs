@@ -80,11 +80,14 @@ pub struct SystemStatus {
     /// Set from 90 days before the end of an API that the connector calls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub api_end: Option<ApiEndInfo>,
+    /// Until when its successful calls are kept for the timelines of records, if somebody has asked for that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keeps_calls_until: Option<String>,
 }
 
 impl From<ConnectorInfo> for SystemStatus {
     fn from(connector: ConnectorInfo) -> Self {
-        Self { connector, key_refusal: None, api_end: None }
+        Self { connector, key_refusal: None, api_end: None, keeps_calls_until: None }
     }
 }
 

@@ -6,6 +6,7 @@
 mod activity;
 mod approval;
 mod board;
+mod call;
 mod class;
 mod close;
 mod cluster;
@@ -59,6 +60,10 @@ pub use approval::{
     RequestedChange,
 };
 pub use board::{Board, ProcessInfo, SloInfo, StateCountInfo};
+#[doc(hidden)]
+pub use call::{
+    CallInfo, CallKeeping, CallMessage, KeepCallsRequest, OperateCalls, RecordCalls, RevealCallsRequest,
+};
 pub use class::ServiceClassInfo;
 pub use close::{
     CloseBreakdown, CloseChange, CloseChecklist, CloseCoverage, CloseFigure, CloseItem, ClosePart,

@@ -204,6 +204,11 @@ pub trait Operate:
     fn finance(&self) -> Option<&dyn crate::OperateFinance> {
         None
     }
+    /// Returns the operations about the calls of records, if there are any.
+    #[doc(hidden)]
+    fn calls(&self) -> Option<&dyn crate::OperateCalls> {
+        None
+    }
     /// Returns the operations for agents, if there are any.
     fn agents(&self) -> Option<&dyn crate::OperateAgents> {
         None

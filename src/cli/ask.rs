@@ -9,7 +9,7 @@ use syncline_api::{
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;
-use super::{CliError, add, bulk, eval, import, inbox, show, triage, trial, verify};
+use super::{CliError, add, bulk, calls, eval, import, inbox, show, triage, trial, verify};
 
 const ENTITY_EXAMPLES: &str = "\
 Examples:
@@ -18,6 +18,7 @@ Examples:
   syncline entity get order/SO-1001
   syncline entity timeline order/SO-1001 --json
   syncline entity case order/SO-1001 --name 'an order without a phone'
+  syncline entity calls order/SO-1001
   syncline entity send supplier/4711 supplier.approve_bank_change
   syncline entity send order/SO-1001 order.cancel --data \\
       '{\"reason\": \"the customer withdrew\"}'";
@@ -44,6 +45,15 @@ pub(super) enum EntityCommand {
     },
     /// Write the history of a record as a test case, with made-up personal data.
     Case(super::case::Args),
+    /// Show the requests and answers of a record's calls to other systems.
+    Calls(calls::CallsArgs),
+    /// Keep a record's successful calls too, for some time.
+    KeepCalls {
+        /// `kind/key`, e.g. `order/SO-1001`.
+        id: String,
+        #[command(flatten)]
+        options: calls::KeepOptions,
+    },
     /// Send a command to an entity, e.g. to approve a change or to cancel an order.
     Send(SendCommand),
     /// List the records of a process, the last changed first.
@@ -383,6 +393,13 @@ pub(super) enum ConnectorsCommand {
         #[command(flatten)]
         to: NodeOptions,
     },
+    /// Keep a connector's successful calls too, for some time.
+    KeepCalls {
+        /// The connector's name.
+        name: String,
+        #[command(flatten)]
+        options: calls::KeepOptions,
+    },
     /// Resume a paused connector.
     Resume {
         /// The connector's name.
@@ -410,9 +427,19 @@ impl EntityCommand {
                 let path = ["v1", "entities", kind, key, "timeline"];
                 let page: Page<api::TimelineEntry> =
                     Client::new(&to)?.get(&path, &[("from", &from), ("limit", "1000")]).await?;
-                out.print_value(&page, |page| show::render_timeline(page, &id, out))
+                let mut calls = Vec::new();
+                if !out.is_json() {
+                    // A node of an earlier release has none.
+                    match Client::new(&to)?.get(&["v1", "entities", kind, key, "calls"], &[]).await {
+                        Ok(api::RecordCalls { items, .. }) => calls = items,
+                        Err(_) => super::output::note("its calls could not be read, and are left out"),
+                    }
+                }
+                out.print_value(&page, |page| show::render_timeline(page, &calls, &id, out))
             }
             Self::Case(args) => super::case::run(args, out).await,
+            Self::Calls(args) => args.run(out).await,
+            Self::KeepCalls { id, options } => options.run(None, Some(id), out).await,
             Self::Send(command) => command.run(out).await,
             Self::List { kind, state, older_than, owner, amount_from, amount_to, after, limit, to } => {
                 let given = [
@@ -586,6 +613,7 @@ impl ConnectorsCommand {
             Self::Try(args) => return Box::pin(trial::run(args, out)).await,
             Self::Check(args) => return Box::pin(verify::check(args, out)).await,
             Self::Verify(args) => return Box::pin(verify::verify(args, out)).await,
+            Self::KeepCalls { name, options } => return options.run(Some(name), None, out).await,
             Self::Report(args) => return args.run(out).await,
             Self::List { to } => {
                 let page: Page<api::SystemStatus> = Client::new(&to)?.get(&["v1", "connectors"], &[]).await?;

@@ -85,10 +85,23 @@ fn list_fields(fields: &RawValue) -> Vec<(String, String)> {
 }
 
 /// Renders the history of an entity, one block per record.
-pub(super) fn render_timeline(page: &Page<TimelineEntry>, id: &str, out: Printer) -> String {
+pub(super) fn render_timeline(
+    page: &Page<TimelineEntry>,
+    calls: &[syncline_api::CallInfo],
+    id: &str,
+    out: Printer,
+) -> String {
     let mut rendered = out.paint(Style::Bold, id);
     let mut before = None;
+    // A later page has only the calls of its time.
+    let start = page.items.first().filter(|first| first.seq > 1).map_or("", |first| &first.at);
+    let mut calls = calls.iter().filter(|call| *call.at >= *start).peekable();
     for entry in &page.items {
+        while let Some(call) =
+            calls.next_if(|call| call.at < entry.at || (call.at == entry.at && entry.kind == "outcome"))
+        {
+            rendered.push_str(&super::calls::render_call(call, out));
+        }
         let moved = if before == Some(&entry.status) {
             String::new()
         } else {
@@ -113,6 +126,7 @@ pub(super) fn render_timeline(page: &Page<TimelineEntry>, id: &str, out: Printer
             let _ = write!(rendered, "\n     {}", out.paint(style, change));
         }
     }
+    rendered.extend(calls.filter(|_| page.next.is_none()).map(|call| super::calls::render_call(call, out)));
     append_paging_hint(rendered, page.next.as_deref(), "--from")
 }
 
@@ -307,10 +321,12 @@ pub(super) fn render_drift(report: &DriftReport, out: Printer) -> String {
         let field = if is_file { format!("{}, e.g. {}", item.path, item.said) } else { item.path.clone() };
         [message, item.kind.clone(), field, count, held, waiting, item.entities.join(" ")]
     });
-    let mut rendered = out.render_table(&["message", "difference", "field", "seen", "held", "waiting", "entities"], rows);
+    let mut rendered =
+        out.render_table(&["message", "difference", "field", "seen", "held", "waiting", "entities"], rows);
     let is_change = |kind: &str| matches!(kind, "missing_field" | "type_change" | "new_enum_value");
     let changes = report.items.iter().filter(|item| is_change(&item.kind));
-    let sentences: std::collections::BTreeSet<_> = changes.map(|item| format!("{}: {}", item.source, item.said)).collect();
+    let sentences: std::collections::BTreeSet<_> =
+        changes.map(|item| format!("{}: {}", item.source, item.said)).collect();
     for (at, sentence) in sentences.iter().enumerate() {
         let _ = write!(rendered, "{}\n{sentence}", if at == 0 { "\n" } else { "" });
     }
@@ -725,7 +741,7 @@ fn append_paging_hint(rendered: String, next: Option<&str>, option: &str) -> Str
 }
 
 /// Formats an RFC 3339 time for people.
-fn format_time(text: &str) -> String {
+pub(super) fn format_time(text: &str) -> String {
     text.replacen('T', " ", 1)
 }
 

@@ -18,6 +18,8 @@ pub mod protocol;
 pub mod queue;
 pub mod registry;
 pub mod rehearse;
+#[doc(hidden)]
+pub mod shown;
 pub mod step_cache;
 pub mod step_run;
 pub mod trial;

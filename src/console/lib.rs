@@ -3,6 +3,7 @@
 mod activity;
 mod approvals;
 mod backend;
+mod calls;
 mod contracts;
 mod debugging;
 mod deployments;
@@ -68,6 +69,7 @@ pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOpti
         .route("/readyz", get(check_ready))
         .route("/metrics", get(get_metrics))
         .merge(operations::routes())
+        .merge(calls::routes())
         .merge(search::routes())
         .merge(inbox::routes())
         .merge(activity::routes())

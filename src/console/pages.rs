@@ -7,6 +7,7 @@ mod allocation;
 mod approvals;
 mod backlogs;
 mod board;
+mod calls;
 mod changes;
 pub(crate) mod close;
 mod columns;
@@ -90,6 +91,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(inbox::routes())
         .merge(activity::routes())
         .merge(approvals::routes())
+        .merge(calls::routes())
         .merge(evidence::routes())
         .merge(deployments::routes())
         .merge(contracts::routes())

@@ -33,13 +33,14 @@ pub const DEPLOYMENT: &str = "deployment";
 pub const DEPLOYMENT_REVIEW: &str = "deployment_review";
 
 /// The files of the built-in processes. No other process may use their names.
-const FILES: [(&str, &str); 26] = [
+const FILES: [(&str, &str); 27] = [
     // Instances stay on the version that they began with. Stores keep the text of each version used, but this one is older than that
     // feature.
     ("builtin/quarantine.v1.yaml", include_str!("processes/quarantine.v1.yaml")),
     ("builtin/quarantine.yaml", include_str!("processes/quarantine.yaml")),
     ("builtin/close_sign_off.yaml", include_str!("processes/close_sign_off.yaml")),
     ("builtin/blob.yaml", include_str!("processes/blob.yaml")),
+    ("builtin/kept_calls.yaml", include_str!("processes/kept_calls.yaml")),
     ("builtin/balance.yaml", include_str!("processes/balance.yaml")),
     ("builtin/watch_finding.yaml", include_str!("processes/watch_finding.yaml")),
     ("builtin/upkeep.yaml", include_str!("processes/upkeep.yaml")),

@@ -14,6 +14,7 @@ use syncline_expr::subscription::IDS;
 use syncline_journal::{
     self as journal, Append, AppendResult, DedupKey, EntitySnapshot, History, StoredHistory,
 };
+use syncline_model::builtin::calls::{KEPT_CALLS, KEPT_CALLS_MAX};
 use syncline_model::builtin::quarantine::POISON;
 use syncline_model::decision::{Answer, BusinessKey, Change, Decision, Rejection, Verdict};
 use syncline_model::entity::State;
@@ -466,7 +467,7 @@ fn check_lists(state: &State, rows: &RowChanges) {
 
 /// Deletes the oldest records of an entity that has more than `records_max`. The snapshot that was just saved covers them.
 async fn trim(core: &Core, entity: &EntityId, epoch: Epoch, seq: u64) {
-    let keep = core.config.records_max;
+    let keep = if entity.kind() == KEPT_CALLS { KEPT_CALLS_MAX } else { core.config.records_max };
     if seq <= keep {
         return;
     }

@@ -32,6 +32,7 @@ use syncline_outbox::{self as outbox, Dispatcher, DispatcherDeps};
 use syncline_routing::counts::BoardCounts;
 use syncline_routing::shards::ShardAcquisition;
 use syncline_routing::{self as cluster, Router, blobs};
+use syncline_tasks::calls::CallRecorder;
 use syncline_tasks::indexer::Indexer;
 use syncline_tasks::links::DecisionLinks;
 use syncline_tasks::maintenance::Maintenance;
@@ -358,6 +359,7 @@ impl Startup<'_> {
             store: self.journal.clone(),
             node: entities.host.node().to_string(),
         };
+        let _ = background.results.calls.set(CallRecorder::new(router, &entities.overrides, clock));
         let deps = self.build_dispatcher_deps(entities, background);
         let dispatcher = Dispatcher::start_with_ledger(connectors, lookup, deps, Some(&ledger));
         let rights = RightsChecker::new(rights, router.clone(), clock.clone());

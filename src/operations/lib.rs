@@ -56,6 +56,7 @@ mod agents;
 mod allocation;
 mod approvals;
 mod backlogs;
+mod calls;
 mod causes;
 mod chain;
 mod choice;
@@ -623,6 +624,10 @@ impl api::Operate for OperationsService {
     }
 
     fn deployments(&self) -> Option<&dyn api::OperateDeployments> {
+        Some(self)
+    }
+
+    fn calls(&self) -> Option<&dyn api::OperateCalls> {
         Some(self)
     }
 

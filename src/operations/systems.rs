@@ -49,6 +49,10 @@ impl OperationsService {
         SystemStatus {
             key_refusal: overrides.systems.find_key_refusal(&connector.name, now),
             api_end: contract.and_then(|contract| overrides.systems.find_api_end(contract, now)),
+            keeps_calls_until: overrides
+                .systems
+                .find_keeping(&connector.name, now)
+                .map(|until| until.to_string()),
             connector,
         }
     }

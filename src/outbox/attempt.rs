@@ -8,6 +8,7 @@
 
 mod batch;
 mod catch_up;
+pub(crate) mod keep;
 pub(crate) mod post;
 pub(crate) mod renewal;
 mod retry;
@@ -35,7 +36,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 use syncline_shapes::ReadLog;
 
-use self::review::MadeCall;
+use self::keep::MadeCall;
 use self::shapes::AnswerReading;
 use super::context::ConnectorContext;
 use super::shards::ShardView as _;
@@ -85,7 +86,7 @@ impl ConnectorContext {
         }
         let attempts = work.row.progress.attempts.saturating_add(1);
         let before = work.row.progress.uncertain || operation.may_have_been_tried(&work.row, &*self.shards);
-        let made = |started_at| MadeCall { name: &operation.name, operation: &operation, started_at };
+        let made = |started_at| MadeCall::new(&operation.name, &operation, attempts, started_at);
         let (request, token) =
             match self.build_request(&work.row, &operation.request, &operation, &operation.name).await {
                 Ok(made) => made,
@@ -101,7 +102,7 @@ impl ConnectorContext {
                     return StepReport::without_call(work, ended);
                 }
                 Err(RequestError::Unavailable(error)) => {
-                    let why = self.review_error(&work, made(self.deps.clock.now()), &error);
+                    let why = self.review_error(&work, &made(self.deps.clock.now()), &error).await;
                     let ended = self.retry_later(&work, &operation, attempts, before, None, &why).await;
                     return StepReport { work, ended, sound: Some(false), throttled: None };
                 }
@@ -123,7 +124,7 @@ impl ConnectorContext {
             Ok(answer) => answer,
             Err(error) => {
                 let lost = matches!(error, WireError::Lost(_));
-                let why = self.review_error(&work, made(started_at), &error);
+                let why = self.review_error(&work, &made(started_at), &error).await;
                 let ended = self.retry_later(&work, &operation, attempts, before || lost, None, &why).await;
                 return StepReport { work, ended, sound: Some(false), throttled: None };
             }
@@ -133,11 +134,14 @@ impl ConnectorContext {
             let key = self.make_key(&work.row);
             classify(&operation, &answer, &self.to_answered_effect(&work.row, &key, attempts))
         });
-        let attempt_result = self.review_answer(&work, made(started_at), &answer, attempt_result);
+        let attempt_result = self.review_answer(&work, &made(started_at), &answer, attempt_result).await;
         let reading = AnswerReading::of_attempt(&attempt_result);
         if let Some(held) =
             self.hold_if_changed(&work, &operation, &mut reads, reading, !operation.is_read).await
         {
+            if matches!(attempt_result, AttemptResult::Ok { .. }) {
+                Box::pin(self.keep_held(&held, &made(started_at), &answer)).await;
+            }
             return held;
         }
         self.conclude(work, &operation, before, &answer, token, attempt_result).await
@@ -220,7 +224,10 @@ impl ConnectorContext {
         }
         let name = format!("{} probe", operation.name);
         let attempts = work.row.progress.attempts.saturating_add(1);
-        let made = |started_at| MadeCall { name: &name, operation: &operation, started_at };
+        let made = |started_at| MadeCall {
+            is_probe: true,
+            ..MadeCall::new(&name, &operation, attempts, started_at)
+        };
         let (request, token) = match self.build_request(&work.row, &probe.request, &operation, &name).await {
             Ok(made) => made,
             Err(RequestError::Template(why)) => {
@@ -231,7 +238,7 @@ impl ConnectorContext {
                 return StepReport::without_call(work, ended);
             }
             Err(RequestError::Unavailable(error)) => {
-                let why = self.review_error(&work, made(self.deps.clock.now()), &error);
+                let why = self.review_error(&work, &made(self.deps.clock.now()), &error).await;
                 let ended = self.retry_later(&work, &operation, attempts, true, None, &why).await;
                 return StepReport { work, ended, sound: Some(false), throttled: None };
             }
@@ -243,8 +250,8 @@ impl ConnectorContext {
         let answer = match answer {
             Ok(answer) => answer,
             Err(error) => {
-                self.observe(&name, "unknown", started_at);
                 let text = format!("probe: {error}");
+                self.finish_call(&work, &made(started_at), ("unknown", &text), None).await;
                 let ended = self.retry_later(&work, &operation, attempts, true, None, &text).await;
                 return StepReport { work, ended, sound: Some(false), throttled: None };
             }
@@ -258,7 +265,7 @@ impl ConnectorContext {
                 &self.to_answered_effect(&work.row, &key, work.row.progress.attempts),
             )
         });
-        let probe_result = self.review_probe(&work, made(started_at), &answer, probe_result);
+        let probe_result = self.review_probe(&work, &made(started_at), &answer, probe_result).await;
         let reading = AnswerReading::of_probe(&probe_result);
         if let Some(held) = self.hold_if_changed(&work, &operation, &mut reads, reading, true).await {
             return held;

@@ -33,6 +33,8 @@ mod work;
 mod worker;
 
 #[doc(hidden)]
+pub use attempt::keep::{CallSink, EndedCall};
+#[doc(hidden)]
 pub use attempt::shapes::is_held_for_change;
 pub use daily::ledger::CallLedger;
 pub use deps::{DispatcherDeps, EpochLookup, NoopOutboxObserver, OutboxObserver};

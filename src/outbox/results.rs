@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use syncline_model::outbox::OutboxRow;
 use syncline_model::value::Value;
 
+use super::attempt::keep::CallSink;
 use super::watch::WatchSink;
 
 /// The result that the entity gets.
@@ -31,6 +32,11 @@ pub trait ResultSink: fmt::Debug + Send + Sync + 'static {
     async fn store(&self, row: &OutboxRow, result: &Value) -> StoredResult;
     /// Returns the keeper of the findings of watch mode. Without one, watched writes wait.
     fn as_watch_sink(&self) -> Option<&dyn WatchSink> {
+        None
+    }
+    /// Returns the keeper of the calls for records' timelines.
+    #[doc(hidden)]
+    fn as_call_sink(&self) -> Option<&dyn CallSink> {
         None
     }
 }

@@ -206,6 +206,7 @@ impl Eraser {
             let mentions = Scrubber::Mentions(&survey.values);
             let (scrubber, depth) = match entity.kind() {
                 BLOB => (Scrubber::File, ErasureDepth::Whole { closes: false }),
+                _ if survey.calls.contains(entity) => (Scrubber::File, ErasureDepth::Whole { closes: false }),
                 _ if survey.quarantined.contains(entity) => (Scrubber::Quarantined, ErasureDepth::Copies),
                 _ if holds_copies(entity) => (mentions, ErasureDepth::Copies),
                 _ if survey.commented.contains(entity) => (mentions, ErasureDepth::Texts),

@@ -7,6 +7,7 @@
 pub mod api_ends;
 pub mod archiver;
 pub mod balance;
+pub mod calls;
 pub mod clocks;
 pub mod deadlines;
 pub mod deployment;

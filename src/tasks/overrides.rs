@@ -28,7 +28,7 @@ use syncline_outbox::Dispatcher;
 use syncline_routing::ClusterMembership;
 use tokio::sync::{Notify, watch};
 
-use crate::system_notes::SystemNotes;
+use crate::system_notes::{SystemNotes, to_keeping_key};
 
 /// Time between two reads.
 const EVERY: Duration = Duration::from_secs(1);
@@ -256,6 +256,17 @@ impl OverrideStore {
         let text = note.map(|note| serde_json::to_string(note).expect("a note is written as JSON"));
         self.journal.set_note(key, text.as_deref()).await?;
         self.refresh().await
+    }
+
+    /// Has the successful calls of a connector or a record kept until then, or no longer. Removes the requests that are over.
+    pub async fn set_keeping(&self, subject: &str, until: Option<Timestamp>) -> Result<(), Error> {
+        let (known, now) = (self.current(), self.clock.now());
+        for (other, _) in
+            known.systems.kept_calls.iter().filter(|(_, until)| **until <= now).collect::<Vec<_>>()
+        {
+            self.journal.set_note(&to_keeping_key(other), None).await?;
+        }
+        self.set_system_note(&to_keeping_key(subject), until.map(|until| (subject, until)).as_ref()).await
     }
 
     /// Lists a node with the fingerprint of its audit key, or takes it off the list.

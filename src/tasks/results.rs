@@ -10,9 +10,10 @@ use syncline_host::{POLL, RECONCILE};
 use syncline_ingress::Ingress;
 use syncline_ingress::poll::PollError;
 use syncline_model::builtin::TIE_OUT_RUN;
-use syncline_outbox::WatchSink;
 use syncline_outbox::results::{ResultSink, StoredResult};
+use syncline_outbox::{CallSink, WatchSink};
 
+use super::calls::CallRecorder;
 use super::findings::FindingRecorder;
 use super::reconcile::Reconciler;
 use super::sync::Syncer;
@@ -21,6 +22,7 @@ use super::tie_out::TieOutRunner;
 /// Routes call results to their users, which are set later during start-up.
 #[derive(Debug, Default)]
 pub struct ResultRouter {
+    pub calls: OnceLock<CallRecorder>,
     pub findings: OnceLock<FindingRecorder>,
     pub ingress: OnceLock<Arc<Ingress>>,
     pub reconciler: OnceLock<Arc<Reconciler>>,
@@ -32,6 +34,10 @@ pub struct ResultRouter {
 impl ResultSink for ResultRouter {
     fn is_for(&self, row: &OutboxRow) -> bool {
         matches!(row.entity.kind(), POLL | RECONCILE | RECORD_LIST | TIE_OUT_RUN)
+    }
+
+    fn as_call_sink(&self) -> Option<&dyn CallSink> {
+        Some(self.calls.get()?)
     }
 
     fn as_watch_sink(&self) -> Option<&dyn WatchSink> {

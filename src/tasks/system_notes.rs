@@ -3,6 +3,7 @@
 //! ```text
 //! clocks/systems/key/<connector>/<node>   the system refuses that node's key
 //! clocks/systems/api/<connector>          the system has announced the end of a call
+//! clocks/systems/calls/<hash>             somebody wants the successful calls of a connector or a record kept
 //! ```
 //! Earlier releases ignore notes below `clocks/`. Notes are not encrypted, so they quote no answer.
 
@@ -10,6 +11,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use syncline_actors::hash::Hash;
 use syncline_actors::time::Timestamp;
 use syncline_api::{ApiEndInfo, KeyRefusalInfo};
 use syncline_connector::api_end::ApiNotice;
@@ -54,12 +56,19 @@ impl ApiEndNote {
     }
 }
 
+/// Returns the key of the note that has the calls of a connector or a record kept. Its text is the subject and the end, as JSON.
+pub(crate) fn to_keeping_key(subject: &str) -> String {
+    format!("{NOTES}calls/{}", Hash::of(subject.as_bytes()))
+}
+
 /// All notes about systems.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SystemNotes {
     /// By connector and node.
     pub(crate) refusals: BTreeMap<String, BTreeMap<String, RefusalNote>>,
     pub(crate) api_ends: BTreeMap<String, ApiEndNote>,
+    /// Until when successful calls are kept, by the name of a connector or the id of a record.
+    pub(crate) kept_calls: BTreeMap<String, Timestamp>,
 }
 
 impl SystemNotes {
@@ -79,10 +88,23 @@ impl SystemNotes {
                     read.api_ends
                         .extend(serde_json::from_str(text).ok().map(|note| (connector.to_owned(), note)));
                 }
+                Some(("calls", _)) => {
+                    read.kept_calls.extend(serde_json::from_str::<(String, Timestamp)>(text).ok())
+                }
                 _ => {}
             }
         }
         read
+    }
+
+    /// Returns until when the successful calls of a connector or a record are kept, if they are.
+    pub fn find_keeping(&self, subject: &str, now: Timestamp) -> Option<Timestamp> {
+        self.kept_calls.get(subject).copied().filter(|until| *until > now)
+    }
+
+    /// Counts the other connectors and records whose successful calls are kept.
+    pub fn count_other_keepings(&self, subject: &str, now: Timestamp) -> usize {
+        self.kept_calls.iter().filter(|(other, until)| *other != subject && **until > now).count()
     }
 
     /// Returns the refusal of a connector's key, if any node meets one.

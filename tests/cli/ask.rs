@@ -130,13 +130,24 @@ fn a_timeline_shows_each_record_and_how_to_continue() {
             "correlation_id": "flow-1", "evidence_bytes": 12, "prev": "00"})
     };
     let page = json!({"items": [entry(1, "applied"), entry(2, "rejected")], "next": "3"});
+    let call = json!({"at": "2026-11-23T10:00:01Z", "took_ms": 5_040, "effect": "1.0", "name": "book", "attempt": 1,
+        "connector": "erp", "system": "The ERP", "operation": "create_order", "is_probe": false, "is_batched": false,
+        "outcome": "lost"});
+    let mut last = page.clone();
+    last["next"] = Value::Null;
+    let calls = ("GET /v1/entities/order/SO-1/calls", 200, json!({"items": [call], "is_partial": false}));
+    let fake = Fake::start(&[("GET /v1/entities/order/SO-1/timeline", 200, last), calls]);
+    let ran = ask(&fake, &["entity", "timeline", "order/SO-1"]).assert_exit_code(0);
+    assert_says(&ran.out, &["No answer", "5.0 s", "The ERP: create order"]);
+
     let fake = Fake::start(&[("GET /v1/entities/order/SO-1/timeline", 200, page)]);
     let ran = ask(&fake, &["entity", "timeline", "order/SO-1", "--from", "1"]).assert_exit_code(0);
     assert_says(
         &ran.out,
         &["order.confirmed", "crm", "account_check", "began on version 1", "too late", "--from 3"],
     );
-    assert!(fake.only().line.contains("from=1"), "{:?}", fake.only());
+    assert_says(&ran.err, &["its calls could not be read"]);
+    assert!(fake.requests()[0].line.contains("from=1"), "{:?}", fake.requests());
 }
 
 #[test]

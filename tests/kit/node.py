@@ -70,6 +70,11 @@ def wait_until(
         pause = min(pause * 1.5, pause_max)
 
 
+def drop_api_ends(exceptions: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Leaves out the warnings about the end of a package's API, which the calendar alone opens."""
+    return [one for one in exceptions if not one["entity"].startswith("upkeep/api:")]
+
+
 def find_port(count: int = 1) -> int:
     """Returns the first of `count` consecutive ports, which stay free while their server restarts.
 

@@ -16,7 +16,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from benches.measuring.whole_orders import build_order
-from tests.kit.node import PROGRAM, Failure, Node, Server, find_port, wait_until
+from tests.kit.node import PROGRAM, Failure, Node, Server, drop_api_ends, find_port, wait_until
 
 ROLES = {"ada": "admin", "otto": "operator"}
 LEASE_SECONDS = 8
@@ -222,7 +222,7 @@ class Site(contextlib.ExitStack):
         wait_until(post, f"{event} to be acknowledged")
 
     def list_exceptions(self):
-        return self.ask("exceptions?limit=200")["items"]
+        return drop_api_ends(self.ask("exceptions?limit=200")["items"])
 
     def list_forks(self):
         """Returns the texts of the exceptions about forks, also of those that have closed by themselves."""

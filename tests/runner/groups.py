@@ -197,7 +197,7 @@ GROUPS = {
         "a refused key, the end of an API, and the calls on a timeline",
         4,
         ("redis",),
-        {"warnings": "python3 -B tests/privacy/test_warnings.py"},
+        {"warnings": "python3 -B tests/privacy/test_warnings.py", "calls": "python3 -B tests/privacy/test_calls.py"},
     ),
     "spool": Group(
         "three nodes while Redis is away; OUTAGE=120", 3, ("redis",), {"spool": "python3 -m unittest tests/spool/test_spool.py"}

@@ -57,6 +57,20 @@ impl ConnectorCredentials {
         references
     }
 
+    /// Returns the names of the headers that it adds to each request.
+    pub(crate) fn list_headers(&self) -> Vec<String> {
+        let (scheme, extras) = (self.scheme.share(), self.extras());
+        let own = match &*scheme {
+            AuthScheme::None => None,
+            AuthScheme::Fixed(name, _) => Some(name.as_str()),
+            other => Some(other.token_header().map_or("authorization", http::HeaderName::as_str)),
+        };
+        own.into_iter()
+            .chain(extras.headers.keys().map(http::HeaderName::as_str))
+            .map(str::to_owned)
+            .collect()
+    }
+
     /// Replaces each secret and each recent token in a text. Systems repeat them in their errors.
     #[doc(hidden)]
     pub fn hide_secrets(&self, text: &str) -> String {

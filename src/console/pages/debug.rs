@@ -70,6 +70,7 @@ async fn show(
         Some(offered) => newest::render_card(&visitor, &backend, offered, &diagnosis.changes, "").await,
         None => Markup::default(),
     };
+    let calls = super::calls::render_card(&backend, &id, &timeline.items, visitor.may_decide, true).await;
     let content = html! {
         (render_tabs(&visitor, &backend, &record.id, true))
         (record::render_heading(&overview))
@@ -84,7 +85,7 @@ async fn show(
                 @if !BUILTIN.contains(&id.kind()) { (render_keeping(record, &diagnosis)) }
                 (render_details(record, &diagnosis, open.map_or("", |open| &open.owner)))
             }
-            div.course { (entity::render_history("Timeline", record, &timeline)) }
+            div.course { (calls) (entity::render_history("Journal", record, &timeline)) }
         }
     };
     Ok(HtmlPage::new(&record.id, Some(&visitor), &content))

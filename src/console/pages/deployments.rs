@@ -306,6 +306,6 @@ fn render_act(verb: &str, act: &DeploymentAct) -> Markup {
 }
 
 /// Renders a message of the node, with the names in backticks as code.
-fn render_text(text: &str) -> Markup {
+pub(super) fn render_text(text: &str) -> Markup {
     html! { @for (place, part) in text.split('`').enumerate() { @if place % 2 == 1 { code { (part) } } @else { (part) } } }
 }

@@ -50,6 +50,7 @@ pub(super) async fn render_page(
     } else {
         copies::render_balance(backend, id).await
     };
+    let calls = super::calls::render_card(backend, id, &timeline.items, may_decide, false).await;
     Ok(html! {
         (news)
         @if let Some(document) = &document {
@@ -67,7 +68,7 @@ pub(super) async fn render_page(
             details.others open[timeline.items.last().is_some_and(|last| last.seq < entity.seq)] {
                 summary { "Technical details" }
                 (record::render_steps(&overview.route))
-                div.split.record { div { (render_pending(entity)) (render_internals(entity)) } (render_history("Journal", entity, timeline)) }
+                div.split.record { div { (render_pending(entity)) (calls) (render_internals(entity)) } (render_history("Journal", entity, timeline)) }
             }
         } @else {
             (record::render_heading(overview))
@@ -75,12 +76,17 @@ pub(super) async fn render_page(
             (record::render_head(&overview.head))
             (super::actions::render_links(&entity.id, actions))
             (waits)
-            (render_plain(overview, timeline, &html! { (exceptions) (balance) (values) }))
+            (render_plain(overview, timeline, &html! { (exceptions) (balance) (values) }, &calls))
         }
     })
 }
 
-fn render_plain(overview: &RecordOverview, timeline: &Page<TimelineEntry>, exceptions: &Markup) -> Markup {
+fn render_plain(
+    overview: &RecordOverview,
+    timeline: &Page<TimelineEntry>,
+    exceptions: &Markup,
+    calls: &Markup,
+) -> Markup {
     let entity = &overview.entity;
     html! {
         (record::render_steps(&overview.route))
@@ -90,6 +96,7 @@ fn render_plain(overview: &RecordOverview, timeline: &Page<TimelineEntry>, excep
                 (record::render_systems(&overview.records))
                 (render_pending(entity))
                 (render_files(entity))
+                (calls)
                 @if overview.head.is_empty() { (render_internals(entity)) }
                 @else { details.others { summary { "Technical details" } (render_internals(entity)) } }
             }

@@ -155,7 +155,7 @@ pub(super) fn render_history_entry(entry: &TimelineEntry, before: Option<&str>) 
 }
 
 /// Describes a timeline entry for people: `Create invoice: done, INV70065`, `Order confirmed, from crm`.
-fn describe(entry: &TimelineEntry) -> String {
+pub(super) fn describe(entry: &TimelineEntry) -> String {
     let text = match &*entry.kind {
         "outcome" => describe_outcome(entry),
         "timer" => {

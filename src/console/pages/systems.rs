@@ -11,7 +11,10 @@ use syncline_api::{
     SignInStatus, SourceDetails, SystemStatus,
 };
 use syncline_base::problem::HttpProblem;
+use syncline_model::builtin::CONNECTION;
+use syncline_model::builtin::letter::ENTITY;
 
+use super::deployments::render_text;
 use super::layout::{ErrorPage, HtmlPage};
 use super::records::group_digits;
 use super::visitor::{Decider, Visitor};
@@ -204,7 +207,7 @@ fn render_page(
 
 fn render_system<'s>(system: &SystemStatus, rights: SystemRights, sources: &'s [SourceDetails]) -> Markup {
     let connector = &system.connector;
-    let health = Health::of(connector);
+    let (health, is_built_in) = (Health::of(connector), [ENTITY, CONNECTION].contains(&&*connector.name));
     let queue = |source: &'s SourceDetails| Some((source, source.poll.as_ref()?));
     let is_here = |(_, poll): &(&SourceDetails, &PollState)| poll.broker.as_ref() == Some(&connector.name);
     html! {
@@ -228,6 +231,7 @@ fn render_system<'s>(system: &SystemStatus, rights: SystemRights, sources: &'s [
             @if let Some(daily) = &connector.daily { (render_daily_budget(daily)) }
             @if let Some(sign_in) = &connector.sign_in { (render_connection(connector, sign_in, rights.connect)) }
             @if rights.pause { (render_pause_form(connector)) }
+            (super::calls::render_keeping(("connector", &connector.name), system.keeps_calls_until.as_deref(), rights.pause && !is_built_in))
         }
     }
 }
@@ -237,21 +241,16 @@ fn render_warnings(system: &SystemStatus) -> Markup {
         @if let Some(refusal) = &system.key_refusal {
             p {
                 strong { "It has refused our key since " (render_minute(&refusal.since)) } " (" (refusal.answer) "). "
-                (render_code_spans(&refusal.describe_fix()))
+                (render_text(&refusal.describe_fix()))
             }
         }
         @if let Some(end) = &system.api_end {
             p {
-                strong { (render_code_spans(&end.warning)) "." } " " (render_code_spans(ApiEndInfo::FIX))
+                strong { (render_text(&end.warning)) "." } " " (render_text(ApiEndInfo::FIX))
                 @if let Some(link) = &end.link { " " a href=(link) rel="noreferrer" { "Read the announcement" } }
             }
         }
     }
-}
-
-/// Renders the parts of a text between backquotes as code.
-fn render_code_spans(text: &str) -> Markup {
-    html! { @for (place, part) in text.split('`').enumerate() { @if place % 2 == 1 { code { (part) } } @else { (part) } } }
 }
 
 fn render_daily_budget(daily: &DailyBudgetInfo) -> Markup {

@@ -119,6 +119,26 @@ fn add_records(api: &mut ApiBuilder) {
         .reads("store")
         .answer::<Page<types::TimelineEntry>>();
     api.get(
+        "/v1/entities/{kind}/{key}/calls",
+        "list_calls",
+        "Read a record's calls to other systems, masked.",
+    )
+    .answer::<types::RecordCalls>();
+    api.post(
+        "/v1/calls/reveal",
+        "reveal_calls",
+        "Read a record's calls with personal data. The audit trail notes it.",
+    )
+    .body::<types::RevealCallsRequest>()
+    .answer::<types::RecordCalls>();
+    api.post(
+        "/v1/calls/keep",
+        "keep_calls",
+        "Keep the successful calls of a connector or a record for some time.",
+    )
+    .body::<types::KeepCallsRequest>()
+    .answer::<types::CallKeeping>();
+    api.get(
         "/v1/entities/{kind}/{key}/records",
         "get_journal",
         "Read a record's raw journal entries. They are in Base64, and nothing is masked.",

@@ -20,7 +20,7 @@ use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_model::time::Timestamp;
 use syncline_shapes::ReadLog;
 
-use super::review::MadeCall;
+use super::keep::MadeCall;
 use super::shapes::AnswerReading;
 use super::spans;
 use crate::batch::NextCall;
@@ -45,6 +45,8 @@ struct BatchExchange<'a> {
     /// The name in metrics.
     name: &'a str,
     answer: &'a WireResponse,
+    /// True if the answer is the part of one member.
+    is_own: bool,
     token: TokenNumber,
     started_at: Timestamp,
 }
@@ -150,7 +152,7 @@ impl ConnectorContext {
             Ok(answer) => answer,
             Err(error) => return self.retry_members(members, &name, &error, started_at).await,
         };
-        let exchange = BatchExchange { name: &name, answer: &answer, token, started_at };
+        let exchange = BatchExchange { name: &name, answer: &answer, is_own: false, token, started_at };
         match batch.split(items, &answer, self.deps.clock.now()).await {
             BatchAnswer::Whole(AttemptResult::Failed { .. }) => {
                 join_all(members.into_iter().map(|member| self.withdraw(member, half, Some(true)))).await
@@ -224,8 +226,8 @@ impl ConnectorContext {
     ) -> Vec<StepReport> {
         let is_lost = matches!(error, WireError::Lost(_));
         let retry = |BatchMember { work, call, attempts, was_uncertain, .. }| async move {
-            let detail =
-                &self.review_error(&work, MadeCall { name, operation: &call.operation, started_at }, error);
+            let made = to_made_call(&work, &call, (name, attempts), false, started_at);
+            let detail = &self.review_error(&work, &made, error).await;
             let is_doubted = is_lost && call.is_write();
             let settled_at = (is_doubted && work.steps.is_some())
                 .then(|| self.find_settled_time(&call.operation, started_at));
@@ -280,22 +282,22 @@ impl ConnectorContext {
             return held;
         }
         let answer = own.as_ref().unwrap_or(exchange.answer);
-        self.conclude_member(member, verdict, BatchExchange { answer, ..exchange }).await
+        self.conclude_member(member, verdict, BatchExchange { answer, is_own: own.is_ok(), ..exchange }).await
     }
 
     async fn conclude_member(
         &self,
         BatchMember { mut work, call, attempts, was_uncertain, .. }: BatchMember,
         verdict: MemberVerdict,
-        BatchExchange { name, answer, token, started_at }: BatchExchange<'_>,
+        BatchExchange { name, answer, is_own, token, started_at }: BatchExchange<'_>,
     ) -> StepReport {
-        let made = MadeCall { name, operation: &call.operation, started_at };
+        let made = to_made_call(&work, &call, (name, attempts), is_own, started_at);
         let verdict = match verdict {
             MemberVerdict::Call(result) => {
-                MemberVerdict::Call(self.review_answer(&work, made, answer, result))
+                MemberVerdict::Call(self.review_answer(&work, &made, answer, result).await)
             }
             MemberVerdict::Probe(result) => {
-                MemberVerdict::Probe(self.review_probe(&work, made, answer, result))
+                MemberVerdict::Probe(self.review_probe(&work, &made, answer, result).await)
             }
         };
         match (work.steps.take(), verdict) {
@@ -314,6 +316,21 @@ impl ConnectorContext {
                 self.conclude_probe(work, &call.whole, answer, token, result).await
             }
         }
+    }
+}
+
+fn to_made_call<'c>(
+    work: &'c PendingEffect,
+    call: &'c NextCall,
+    (name, attempt): (&'c str, u32),
+    is_own_answer: bool,
+    started_at: Timestamp,
+) -> MadeCall<'c> {
+    MadeCall {
+        is_probe: call.as_probe().is_some(),
+        step: work.steps.as_ref().map(|running| (&*running.call.path, &call.input)),
+        batch: Some(is_own_answer),
+        ..MadeCall::new(name, &call.operation, attempt, started_at)
     }
 }
 

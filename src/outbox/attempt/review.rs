@@ -1,29 +1,20 @@
-//! Reviews each call that has ended: counts it, and weighs what it shows about the connector's key.
+//! Reviews each call that has ended: weighs what it shows about the connector's key, and has it counted and kept.
 
 use syncline_connector::auth::NO_TOKEN;
 use syncline_connector::auth::secrets::find_sign_in_refusal;
-use syncline_connector::classify::{AttemptResult, ProbeResult, clip, outcome_label};
+use syncline_connector::classify::{AttemptResult, ProbeResult, RetryAdvice, clip, outcome_label};
 use syncline_connector::contract::OperationDef;
 use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_connector::key_sign::{KeySign, find_key_sign, is_login_page};
 use syncline_model::outbox::AttemptProgress;
 use syncline_model::time::Timestamp;
 
+use super::keep::MadeCall;
 use super::probe_label;
 use super::retry::{REFUSED_SINCE, find_refused_since, is_unclear};
 use crate::context::ConnectorContext;
 use crate::key_health::RefusedCall;
 use crate::work::PendingEffect;
-
-/// One call of an effect.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct MadeCall<'c> {
-    /// Its name in metrics.
-    pub(super) name: &'c str,
-    /// The operation that is called or probed.
-    pub(super) operation: &'c OperationDef,
-    pub(super) started_at: Timestamp,
-}
 
 /// Returns true if an effect waits only because the credentials were missing or refused.
 pub(crate) fn waits_for_key(progress: &AttemptProgress) -> bool {
@@ -37,50 +28,57 @@ pub(crate) fn lacks_token(progress: &AttemptProgress) -> bool {
 
 impl ConnectorContext {
     /// Returns the result of a call as the outbox treats it.
-    pub(super) fn review_answer(
+    pub(super) async fn review_answer(
         &self,
         work: &PendingEffect,
-        call: MadeCall<'_>,
+        call: &MadeCall<'_>,
         answer: &WireResponse,
         result: AttemptResult,
     ) -> AttemptResult {
         let refusal = self.weigh_key(Some(work), (call.operation, call.started_at), answer, &result);
-        let result = refusal.map_or(result, |detail| AttemptResult::Refused { detail });
-        self.observe(call.name, outcome_label(&result), call.started_at);
+        let mut result = refusal.map_or(result, |detail| AttemptResult::Refused { detail });
+        if let AttemptResult::Failed { detail } | AttemptResult::Retry(RetryAdvice { detail, .. }) =
+            &mut result
+        {
+            *detail = self.authority.hide_secrets(detail).into();
+        }
+        self.finish_call(work, call, (outcome_label(&result), describe_trouble(&result)), Some(answer)).await;
         result
     }
 
     /// Returns the result of a probe as the outbox treats it.
-    pub(super) fn review_probe(
+    pub(super) async fn review_probe(
         &self,
         work: &PendingEffect,
-        call: MadeCall<'_>,
+        call: &MadeCall<'_>,
         answer: &WireResponse,
         result: ProbeResult,
     ) -> ProbeResult {
-        let refusal = if let Some(attempt) = result.clone().into_attempt() {
-            self.weigh_key(Some(work), (call.operation, call.started_at), answer, &attempt)
+        let attempt = result.clone().into_attempt();
+        let refusal = if let Some(attempt) = &attempt {
+            self.weigh_key(Some(work), (call.operation, call.started_at), answer, attempt)
         } else {
             self.key_health.lock().record_success(&call.operation.name, call.started_at);
             None
         };
-        let result = refusal.map_or(result, ProbeResult::Refused);
-        self.observe(call.name, probe_label(&result), call.started_at);
+        let result = refusal.clone().map_or(result, ProbeResult::Refused);
+        let detail = refusal.as_deref().or(attempt.as_ref().map(describe_trouble)).unwrap_or_default();
+        self.finish_call(work, call, (probe_label(&result), detail), Some(answer)).await;
         result
     }
 
     /// Returns the sentence about a call that has no answer.
-    pub(super) fn review_error(&self, work: &PendingEffect, call: MadeCall<'_>, error: &WireError) -> String {
-        self.observe(
-            call.name,
-            if matches!(error, WireError::Lost(_)) { "lost" } else { "unsent" },
-            call.started_at,
-        );
-        if self.weigh_unsent(call.operation, error) {
-            self.describe_refusal(work, &error.to_string())
-        } else {
-            error.to_string()
-        }
+    pub(super) async fn review_error(
+        &self,
+        work: &PendingEffect,
+        call: &MadeCall<'_>,
+        error: &WireError,
+    ) -> String {
+        let (outcome, why) =
+            (if matches!(error, WireError::Lost(_)) { "lost" } else { "unsent" }, error.to_string());
+        let is_refusal = self.weigh_unsent(call.operation, error);
+        self.finish_call(work, call, (outcome, &why), None).await;
+        if is_refusal { self.describe_refusal(work, &why) } else { why }
     }
 
     /// Returns the sentence about a call that waits for a valid key.
@@ -152,6 +150,18 @@ impl ConnectorContext {
         // Whoever sent a page may have passed the call on, so that stays uncertain.
         (is_blamed && !is_refused && found.is_some())
             .then(|| clip(format!("{said} {}", String::from_utf8_lossy(&answer.body)).trim_end()))
+    }
+}
+
+/// Returns the reason why a call did not succeed; empty if it did.
+fn describe_trouble(result: &AttemptResult) -> &str {
+    match result {
+        AttemptResult::Ok { .. } => "",
+        AttemptResult::Failed { detail }
+        | AttemptResult::Unreadable { detail }
+        | AttemptResult::Refused { detail } => detail,
+        AttemptResult::Unconfirmed(found) => &found.detail,
+        AttemptResult::Retry(advice) => &advice.detail,
     }
 }
 

@@ -19,7 +19,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 use syncline_shapes::ReadLog;
 
-use super::review::MadeCall;
+use super::keep::MadeCall;
 use super::shapes::{AnswerReading, find_result};
 use crate::context::ConnectorContext;
 use crate::shards::ShardView as _;
@@ -63,7 +63,11 @@ impl ConnectorContext {
             if probe.is_some() { format!("{} probe", operation.name) } else { operation.name.to_string() };
         let key = format!("{}.{path}", self.make_key(&work.row));
         let (attempts, before) = (work.row.progress.attempts, work.row.progress.uncertain);
-        let made = |started_at| MadeCall { name: &name, operation: &operation, started_at };
+        let made = |started_at| MadeCall {
+            is_probe: probe.is_some(),
+            step: Some((&path, &input)),
+            ..MadeCall::new(&name, &operation, attempts, started_at)
+        };
         let (request, token) =
             match self.build_call(&work.row, (&input, &key), template, &operation, &name).await {
                 Ok(made) => made,
@@ -73,7 +77,7 @@ impl ConnectorContext {
                     return StepReport::without_call(work, ended);
                 }
                 Err(RequestError::Unavailable(error)) => {
-                    let why = self.review_error(&work, made(self.deps.clock.now()), &error);
+                    let why = self.review_error(&work, &made(self.deps.clock.now()), &error).await;
                     let ended = self.retry_later(&work, whole, attempts, before, None, &why).await;
                     return StepReport { work, ended, sound: Some(false), throttled: None };
                 }
@@ -89,7 +93,7 @@ impl ConnectorContext {
             Ok(answer) => answer,
             Err(error) => {
                 let is_lost = matches!(error, WireError::Lost(_));
-                let why = self.review_error(&work, made(started_at), &error);
+                let why = self.review_error(&work, &made(started_at), &error).await;
                 let settled_at = (is_lost && writes).then(|| self.find_settled_time(&operation, started_at));
                 let detail = format!("step `{path}`: {why}");
                 let ended = self
@@ -103,11 +107,11 @@ impl ConnectorContext {
         let result = if let Some(probe) = probe {
             let found =
                 self.trace_answer(call, answer.status, reads, || classify_probe(probe, &answer, &about));
-            self.review_probe(&work, made(started_at), &answer, found).into_attempt()
+            self.review_probe(&work, &made(started_at), &answer, found).await.into_attempt()
         } else {
             let result =
                 self.trace_answer(call, answer.status, reads, || classify(&operation, &answer, &about));
-            Some(self.review_answer(&work, made(started_at), &answer, result))
+            Some(self.review_answer(&work, &made(started_at), &answer, result).await)
         };
         self.conclude_step(work, whole, running, result, (&answer, token, started_at)).await
     }

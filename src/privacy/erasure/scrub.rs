@@ -33,7 +33,7 @@ pub(super) enum Scrubber<'s> {
     Mentions(&'s PersonValues),
     /// The entity is a quarantined message for one of the person's entities. Only its sender, type and subject stay.
     Quarantined,
-    /// The entity is a chunk of a file.
+    /// The entity is a chunk of a file, or keeps the calls of one of the person's entities.
     File,
 }
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use syncline_actors::approval::APPROVAL;
 use syncline_actors::blob::{BLOB, BlobRef};
+use syncline_actors::calls::locate_calls;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::outbox::QUARANTINE;
@@ -45,6 +46,8 @@ pub struct PersonSurvey {
     pub(super) commented: BTreeSet<EntityId>,
     /// The quarantined messages for the person's entities.
     pub(super) quarantined: BTreeSet<EntityId>,
+    /// The entities that keep the calls of the person's entities.
+    pub(super) calls: BTreeSet<EntityId>,
     /// The hashes of the files that have data of the person.
     files: BTreeSet<String>,
     /// The hashes of the files that other entities still need.
@@ -113,6 +116,7 @@ impl Eraser {
             return Ok(survey);
         }
         for entity in survey.own.clone() {
+            self.survey_calls(&entity, &mut survey).await?;
             for message in self.list_quarantined(&index, &entity).await? {
                 self.survey_quarantined(&message, &entity, &mut survey).await?;
             }
@@ -147,6 +151,22 @@ impl Eraser {
             );
         }
         Ok(survey)
+    }
+
+    /// Adds the calls that are kept for one of the person's entities. They are no part of the books, so they go even if it is retained.
+    async fn survey_calls(&self, entity: &EntityId, survey: &mut PersonSurvey) -> Result<(), Error> {
+        let log = locate_calls(entity);
+        let mut has_calls = self.store.get_keys(&log).mark.is_unfinished;
+        let visited = self.store.visit_records(&log, 1, |record| {
+            has_calls |= record.decode()?.envelope.evidence.is_some();
+            Ok(())
+        });
+        visited.await?;
+        if has_calls {
+            survey.add(&log, PersonItemFate::Cleaned, &format!("the requests and answers of {entity}"));
+            survey.calls.insert(log);
+        }
+        Ok(())
     }
 
     /// Returns the quarantined messages for an entity that are not erased yet.

@@ -12,7 +12,9 @@ use syncline_shapes::{ProcessReads, SystemShapes};
 pub(super) fn list_process_reads(integration: &Integration) -> Vec<(Arc<SystemShapes>, ProcessReads)> {
     let Integration { sources, connectors, catalog, .. } = integration;
     let sources = sources.values().map(|one| (one.shapes.clone(), list_for_source(one, catalog)));
-    sources.chain(connectors.values().map(|one| (one.shapes.clone(), list_for_connector(one, catalog)))).collect()
+    sources
+        .chain(connectors.values().map(|one| (one.shapes.clone(), list_for_connector(one, catalog))))
+        .collect()
 }
 
 fn list_fields(process: &Process) -> impl Iterator<Item = &str> {
@@ -37,7 +39,11 @@ fn list_for_connector(connector: &ConnectorDef, catalog: &Catalog) -> ProcessRea
     let mut reads = ProcessReads::default();
     for process in catalog.names().into_iter().filter_map(|name| catalog.newest(name)) {
         for (name, _) in process.effects.iter().filter(|(_, effect)| effect.connector == connector.name) {
-            reads.add_expressions((&process.name, name), "result", &collect_result_reads(process, name).into_readers());
+            reads.add_expressions(
+                (&process.name, name),
+                "result",
+                &collect_result_reads(process, name).into_readers(),
+            );
         }
         if let Some(subscription) = connector.subscribes.get(&process.name) {
             reads.add_record((&process.name, &subscription.name_effect("read")), list_fields(process));

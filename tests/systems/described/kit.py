@@ -275,7 +275,7 @@ class Node(base.Node):
         return answer.body if answer.status == 200 else None
 
     def list_exceptions(self):
-        return self.request("GET", "/v1/exceptions").body["items"]
+        return base.drop_api_ends(self.request("GET", "/v1/exceptions").body["items"])
 
     def wait_until(self, condition, what, seconds=60):
         """Like `wait_until`, and shows the open exceptions if it waits in vain."""

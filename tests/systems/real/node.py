@@ -68,7 +68,7 @@ class Node(base.Node):
             raise Failure(f"the node did not answer GET /v1/{path}: {error}; see {self.log}") from None
 
     def list_exceptions(self) -> list[dict[str, Any]]:
-        return list(self.read("exceptions?limit=500")["items"])
+        return base.drop_api_ends(self.read("exceptions?limit=500")["items"])
 
     def list_polls(self) -> dict[str, dict[str, Any]]:
         return {source["name"]: source["poll"] for source in self.read("sources")["items"] if source.get("poll")}
