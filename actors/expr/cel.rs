@@ -22,6 +22,7 @@ mod fault;
 mod functions;
 mod inference;
 mod known;
+mod misfits;
 mod money;
 mod nesting;
 mod node;

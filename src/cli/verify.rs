@@ -7,10 +7,11 @@ use serde_json::json;
 use syncline_actors::document::suggest;
 use syncline_actors::value::Value;
 use syncline_base::clock;
-use syncline_connector::contract::{ConnectorDef, RoleKit, Setting};
+use syncline_connector::contract::{ConnectorDef, Setting};
 use syncline_connector::read_reference;
 use syncline_connector::step_run::StepFailure;
 use syncline_connector::trial::{TrialSession, VerifiedStep};
+use syncline_integration::suite::subscribers::SubscriberKit;
 
 use super::CliError;
 use super::output::{Printer, note};
@@ -27,6 +28,7 @@ const VERIFY_EXAMPLES: &str = "\
 Examples:
   syncline connectors verify odoo
   syncline connectors verify odoo --set currency=USD --set sku=MUG
+  syncline connectors verify crm --set created.extra.segment=gold
 It writes test documents, so use a test account. The answer of each write is
 dropped once, and each operation is repeated; nothing may be there twice.";
 
@@ -90,61 +92,90 @@ pub(super) async fn check(args: CheckArgs, out: Printer) -> Result<(), CliError>
 pub(super) async fn verify(args: VerifyArgs, out: Printer) -> Result<(), CliError> {
     let (wire, name) = (open_wire()?, &args.target.name);
     let integration = args.target.load(&wire).await?;
-    let roles = &integration.tables.definitions().roles;
+    let (contract, roles) = (&integration.connectors[name.as_str()], &integration.tables.definitions().roles);
     let is_own = |role: &str| roles[role].filler.as_ref().is_some_and(|filler| *filler.value == **name);
     let is_chosen = |role: &str| args.role.as_deref().is_none_or(|chosen| chosen == role);
     let kits: Vec<_> = integration.kits.iter().filter(|(role, _)| is_own(role) && is_chosen(role)).collect();
-    if kits.is_empty() {
+    let mut subscribed = SubscriberKit::list(&integration, contract);
+    subscribed.retain(|kit| is_chosen(&kit.role));
+    let samples = kits.iter().map(|(_, kit)| &kit.sample).chain(subscribed.iter().map(|kit| &kit.sample));
+    let samples: Vec<_> = samples.collect();
+    if samples.is_empty() {
         let message = format!("connector `{name}` fills no such role, or none that has a test kit");
         return Err(CliError::input(message)
             .fix("company.yaml says who fills each role; a kit is `verify` in the role's file"));
     }
-    let given = parse_values(&args.set, &kits.iter().map(|(_, kit)| &kit.sample).collect::<Vec<_>>())?;
+    let given = parse_values(&args.set, &samples)?;
     if !args.yes {
-        confirm(&integration.connectors[name.as_str()])?;
+        confirm(contract)?;
     }
     let mut session = TrialSession::new(&integration.connectors, to_deps(&wire, false));
-    let (mut reports, mut is_sound) = (Vec::new(), true);
+    let explain = |error| explain_failure(&error, &integration, name);
+    let mut reports = Vec::new();
     for (role, kit) in kits {
-        let mut passed = Vec::new();
-        let see = |step: VerifiedStep| {
-            if !out.is_json() {
-                let _ = out.print_text(&format!(
-                    "{}  {role}.{}{}",
-                    out.paint(Style::Good, "ok    "),
-                    step.operation,
-                    describe(&step)
-                ));
-            }
-            passed.push(step);
-        };
-        let failure = session
-            .verify(kit, build_sample(kit, &given), see)
-            .await
-            .map_err(|error| explain_failure(&error, &integration, name))?;
-        let is_untried = |operation: &&str| passed.iter().all(|step| *step.operation != **operation);
+        let mut report = KitReport { role, passed: Vec::new(), out };
+        let see = |step: VerifiedStep| report.add(&format!("{role}.{}", step.operation), step);
+        let failure = session.verify(kit, build_sample(&kit.sample, &given), see).await.map_err(explain)?;
+        let is_untried = |operation: &&str| report.passed.iter().all(|step| *step.operation != **operation);
         let offered = roles[role].operations.iter().filter(|(_, operation)| operation.is_offered);
-        let untried: Vec<&str> = offered.map(|(name, _)| &**name).filter(is_untried).collect();
-        if !out.is_json() {
-            match &failure {
-                Some(failure) => out.print_text(&format!(
-                    "{}  {role}: {}",
-                    out.paint(Style::Bad, "FAILED"),
-                    failure.describe(&[])
-                ))?,
-                None if untried.is_empty() => {}
-                None => out.print_text(&format!("        not tried: {}", untried.join(", ")))?,
-            }
-        }
-        is_sound &= failure.is_none();
-        let passed = passed.iter().map(|step| json!({"step": step.step, "operation": &*step.operation, "lost": step.lost, "repeated": step.is_repeated}));
-        reports.push(json!({"role": &**role, "passed": passed.collect::<Vec<_>>(), "untried": untried, "failure": failure.as_ref().map(to_json)}));
+        let untried: Vec<_> =
+            offered.map(|(name, _)| &**name).filter(is_untried).map(str::to_owned).collect();
+        reports.push(report.finish(failure.as_ref(), &untried)?);
     }
+    for kit in &subscribed {
+        let mut report = KitReport { role: &kit.role, passed: Vec::new(), out };
+        let see = |step: VerifiedStep| report.add(&format!("{}: {}", kit.role, step.step), step);
+        let failure =
+            kit.run(&mut session, &build_sample(&kit.sample, &given), see).await.map_err(explain)?;
+        reports.push(report.finish(failure.as_ref(), &kit.list_unsent())?);
+    }
+    let is_sound = reports.iter().all(|report| report["failure"].is_null());
     let verdict = if is_sound { "has passed" } else { "has failed; its test documents may be incomplete" };
     out.print_report(&json!({"connector": name, "ok": is_sound, "roles": reports}), |_| {
         format!("\n`{name}` {verdict}.")
     })?;
     if is_sound { Ok(()) } else { Err(CliError::Reported) }
+}
+
+/// The steps of one kit that have passed. Each is printed at once, unless the output is JSON.
+struct KitReport<'r> {
+    role: &'r str,
+    passed: Vec<VerifiedStep>,
+    out: Printer,
+}
+
+impl KitReport<'_> {
+    fn add(&mut self, label: &str, step: VerifiedStep) {
+        if !self.out.is_json() {
+            let mark = self.out.paint(Style::Good, "ok    ");
+            let _ = self.out.print_text(&format!("{mark}  {label}{}", describe(&step)));
+        }
+        self.passed.push(step);
+    }
+
+    fn finish(
+        self,
+        failure: Option<&StepFailure>,
+        untried: &[String],
+    ) -> Result<serde_json::Value, CliError> {
+        let Self { role, passed, out } = self;
+        match failure {
+            _ if out.is_json() => {}
+            Some(failure) => {
+                out.print_text(&format!(
+                    "{}  {role}: {}",
+                    out.paint(Style::Bad, "FAILED"),
+                    failure.describe(&[])
+                ))?;
+            }
+            None if untried.is_empty() => {}
+            None => out.print_text(&format!("        not tried: {}", untried.join(", ")))?,
+        }
+        let passed = passed.iter().map(|step| json!({"step": step.step, "operation": &*step.operation, "lost": step.lost, "repeated": step.is_repeated}));
+        Ok(
+            json!({"role": role, "passed": passed.collect::<Vec<_>>(), "untried": untried, "failure": failure.map(to_json)}),
+        )
+    }
 }
 
 fn describe(step: &VerifiedStep) -> String {
@@ -165,12 +196,14 @@ fn parse_values(pairs: &[String], samples: &[&Value]) -> Result<Vec<(String, Val
         let (name, text) = pair.split_once('=').ok_or_else(|| {
             CliError::input(format!("`--set {pair}` has no value")).fix("write `--set NAME=VALUE`")
         })?;
-        let Some(usual) = samples.iter().find_map(|sample| sample.get(name)) else {
+        let Some(usual) = samples.iter().find_map(|sample| sample.path(name)) else {
+            let (outer, member) =
+                name.rsplit_once('.').map_or((None, name), |(outer, member)| (Some(outer), member));
             let known = samples
                 .iter()
-                .filter_map(|sample| sample.as_map())
+                .filter_map(|sample| outer.map_or(Some(*sample), |outer| sample.path(outer))?.as_map())
                 .flat_map(|sample| sample.keys().map(|name| &**name));
-            return match suggest(name, known) {
+            return match suggest(member, known) {
                 Some(near) => Err(CliError::input(format!("the samples have no `{name}`"))
                     .fix(format!("did you mean `{near}`?"))),
                 None => Ok((name.to_owned(), Value::from(text))),
@@ -185,8 +218,8 @@ fn parse_values(pairs: &[String], samples: &[&Value]) -> Result<Vec<(String, Val
     pairs.iter().map(parse).collect()
 }
 
-fn build_sample(kit: &RoleKit, given: &[(String, Value)]) -> Value {
-    let mut sample = kit.sample.clone();
+fn build_sample(usual: &Value, given: &[(String, Value)]) -> Value {
+    let mut sample = usual.clone();
     sample.set_path("run", Value::from(format!("TEST-{:06X}", clock::seed() & 0xFF_FFFF)));
     let now = clock::Clock::now(&clock::SystemClock).to_string();
     sample.set_path("today", Value::from(now.split('T').next().unwrap_or_default()));

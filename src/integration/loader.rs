@@ -10,6 +10,7 @@ use syncline_model::document::{Item, ParsedDocuments, Place, Problem, Problems, 
 use crate::Integration;
 use crate::environment::{ENVIRONMENTS, Overlay};
 use crate::files::{Files, hash_files};
+use crate::suite::subscribers::SubscriberRole;
 
 mod aliases;
 mod banks;
@@ -32,6 +33,7 @@ mod slos;
 mod sources;
 mod statements;
 pub(crate) mod streams;
+mod subscribers;
 mod tables;
 mod two_way;
 pub(crate) mod views;
@@ -64,6 +66,7 @@ pub(crate) fn load_files(
         overlay,
         unread: BTreeSet::new(),
         documents: names::LoadedDocuments::default(),
+        subscriber_roles: SubscriberRole::read_all(files, named, &reader),
     }
     .load_all(environment, environments);
     (integration, reader.into_problems())
@@ -89,6 +92,7 @@ struct Loader<'l> {
     /// Kinds of files that could not be parsed. References to these kinds are not reported as unknown.
     unread: BTreeSet<&'static str>,
     documents: names::LoadedDocuments,
+    subscriber_roles: Vec<SubscriberRole>,
 }
 
 impl<'l> Loader<'l> {
@@ -100,6 +104,7 @@ impl<'l> Loader<'l> {
         let mut catalog = self.load_processes(&connectors);
         self.add_people(&mut catalog);
         self.add_subscriptions(&mut catalog, &connectors);
+        self.check_subscribers(&catalog, &connectors);
         catalog.iter().for_each(|process| self.check_sends(process, &catalog));
         self.check_loops(&catalog);
         let presets = self.load_presets();

@@ -17,6 +17,8 @@ mod functions;
 pub mod keys;
 mod messages;
 mod streams;
+#[doc(hidden)]
+pub mod subscribers;
 mod views;
 
 /// The results of one test file.

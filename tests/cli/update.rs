@@ -78,7 +78,7 @@ fn make_older_sync() -> Target {
 fn an_update_of_packages_is_shown_first_and_keeps_the_replaced_process() {
     let target = make_older_sync();
     let (company, said) = (target.read("company.yaml"), target.preview("update", 0));
-    for part in ["customer-sync 1 → 2 - ", "process customer", "was not computed", "Add --yes"] {
+    for part in ["customer-sync 1 → 3 - ", "process customer", "was not computed", "Add --yes"] {
         assert!(said.contains(part), "{part}: {said}");
     }
     let files = target.change("connectors update --json", 0).json();
@@ -86,7 +86,7 @@ fn an_update_of_packages_is_shown_first_and_keeps_the_replaced_process() {
     assert!(target.preview(&format!("update --yes --node {}", nowhere()), 3).contains("nothing answers"));
 
     let report = target.change("update --yes --json", 0).json();
-    assert!(report["next"][1].as_str().unwrap().starts_with("syncline migrate customer.2-3 "), "{report}");
+    assert!(report["next"][1].as_str().unwrap().starts_with("syncline migrate customer.2-4 "), "{report}");
     assert_eq!(target.read_yaml(".packages/earlier/customer.v2.yaml")["title"], "Client");
     assert_eq!(target.read("company.yaml"), company);
     assert_eq!(target.preview("update --yes", 0), "Up to date.");
@@ -125,13 +125,13 @@ fn an_ejected_process_can_be_migrated_from_the_version_that_was_ejected() {
         (Target::with_packages("customer-sync", "mollie,stripe"), "packages/customer-sync");
     target.change("eject customer-sync", 0);
     target.write(
-        &format!("{folder}/migrations/customer.3-4.yaml"),
-        "process: customer\nfrom: 3\nto: 4\nsame: [new, changing, ready]\n",
+        &format!("{folder}/migrations/customer.4-5.yaml"),
+        "process: customer\nfrom: 4\nto: 5\nsame: [new, changing, ready]\n",
     );
     let said = target.run(&["lint"]).assert_exit_code(0).out;
-    assert!(said.contains("not loaded: there is no version 4") && said.contains(" 1 warning "), "{said}");
-    target.set_version(&format!("{folder}/processes/customer.yaml"), 4);
-    assert!(target.read_expanded("migrations/customer.3-4").contains("changing"));
+    assert!(said.contains("not loaded: there is no version 5") && said.contains(" 1 warning "), "{said}");
+    target.set_version(&format!("{folder}/processes/customer.yaml"), 5);
+    assert!(target.read_expanded("migrations/customer.4-5").contains("changing"));
 }
 
 #[test]

@@ -179,7 +179,7 @@ GROUPS = {
         "customers and items between Odoo and Tryton",
         5,
         ("python", "postgres", "browser"),
-        {"real master data": "scripts/systems tests/systems/real/master_data_test.py"},
+        {"real master data": "scripts/systems tests/systems/real/master_data_test.py tests/systems/real/subscriber_test.py"},
     ),
     "real-regions": Group(
         "two regions on Redis, and a real Tryton",

@@ -1,5 +1,5 @@
 package: hubspot
-version: 2
+version: 3
 kind: system
 about: HubSpot's won deals as orders, its companies as customers, and its products.
 copy_only: [subscribes]
@@ -29,6 +29,16 @@ settings:
     with: item-sync
     type: bool
     default: true
+  customer_fields:
+    about: The internal names of further properties of a company, which the hook `customer_extra` can then read.
+    with: customer-sync
+    type: [text]
+    default: []
+  item_fields:
+    about: The internal names of further properties of a product, which the hook `item_extra` can then read.
+    with: item-sync
+    type: [text]
+    default: []
 
 hooks:
   order_extra:
@@ -43,8 +53,34 @@ hooks:
     takes: {raw: hubspot_raw_line}
     returns?: line_extra
     default: "null"
+  customer_extra:
+    about: The extra fields of a customer. `raw` has the company's properties.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further properties of the company, made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` has the product's properties.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further properties of the product, made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
 
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 2
     note: >-
       Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in

@@ -4,6 +4,18 @@ kind: system
 about: Sales orders, invoices, payments, customers, items, suppliers and bills in NetSuite.
 fills: [receivables, sales_orders, payables]
 
+settings:
+  customer_fields:
+    about: The names of further columns of the table `customer`, which the hook `customer_extra` can then read.
+    with: customer-sync
+    type: [text]
+    default: []
+  item_fields:
+    about: The names of further columns of the table `item`, which the hook `item_extra` can then read.
+    with: item-sync
+    type: [text]
+    default: []
+
 hooks:
   sales_order_values:
     about: Further fields of a new sales order, by their names in the REST record service.
@@ -23,8 +35,34 @@ hooks:
     takes: {line: line, order: order}
     returns: map
     default: "{}"
+  customer_extra:
+    about: The extra fields of a customer. `raw` is the row of SuiteQL, which lacks empty columns.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further fields of the customer, made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` is the row of SuiteQL, which lacks empty columns.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further fields of the item, made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
 
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: >-
       An address that is corrected after the invoice reaches the sales order.

@@ -32,6 +32,16 @@ settings:
     with: item-sync
     type: bool
     default: true
+  customer_fields:
+    about: The internal names of further fields of a contact, which the hook `customer_extra` can then read.
+    with: customer-sync
+    type: [text]
+    default: []
+  item_fields:
+    about: The internal names of further fields of a variant, which the hook `item_extra` can then read.
+    with: item-sync
+    type: [text]
+    default: []
 
 hooks:
   sales_order_values:
@@ -52,8 +62,34 @@ hooks:
     takes: {line: line, order: order}
     returns: map
     default: "{}"
+  customer_extra:
+    about: The extra fields of a customer. `raw` is the contact, with `false` in empty fields.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further fields of the contact (res.partner), made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` is the variant, with `false` in empty fields.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further fields of the variant (product.product), made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
 
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: A delivery or a return of an earlier day keeps that day when Odoo's answer is lost. Before, it got the day on which it was booked.
   - version: 3

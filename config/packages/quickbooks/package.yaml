@@ -27,8 +27,34 @@ hooks:
     takes: {line: line, order: order}
     returns: map
     default: "{}"
+  customer_extra:
+    about: The extra fields of a customer. `raw` is the customer as the API returns it.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further fields of the customer, made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` is the item as the API returns it.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further fields of the item, made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
 
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: >-
       Invoices and credit memos have the order's billing address. The tie-out names revenue on another account than those of the table's items.

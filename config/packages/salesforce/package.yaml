@@ -1,5 +1,5 @@
 package: salesforce
-version: 2
+version: 3
 kind: system
 about: Salesforce's won opportunities as orders, its accounts as customers, and its products. It keeps entitlements and forecasts.
 fills: [success]
@@ -22,6 +22,16 @@ settings:
     type: [text]
     default: []
     members_of: salesforce_raw_line
+  customer_fields:
+    about: The API names of further fields of an account, which the hook `customer_extra` can then read.
+    with: customer-sync
+    type: [text]
+    default: []
+  item_fields:
+    about: The API names of further fields of a product, which the hook `item_extra` can then read.
+    with: item-sync
+    type: [text]
+    default: []
 
 hooks:
   order_extra:
@@ -38,8 +48,34 @@ hooks:
     takes: {raw: salesforce_raw_line}
     returns?: line_extra
     default: "null"
+  customer_extra:
+    about: The extra fields of a customer. `raw` is the account.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further fields of the account, made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` is the product.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further fields of the product, made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
 
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 2
     note: >-
       Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in

@@ -18,6 +18,16 @@ settings:
     with: item-sync
     type: bool
     default: true
+  customer_fields:
+    about: Further fields of a customer in GraphQL, such as `note`, which the hook `customer_extra` can then read.
+    with: customer-sync
+    type: [text]
+    default: []
+  item_fields:
+    about: Further fields of a variant in GraphQL, such as `barcode`, which the hook `item_extra` can then read.
+    with: item-sync
+    type: [text]
+    default: []
 
 hooks:
   order_extra:
@@ -32,8 +42,34 @@ hooks:
     takes: {raw: shopify_raw_line}
     returns?: line_extra
     default: "null"
+  customer_extra:
+    about: The extra fields of a customer. `raw` is the customer.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further members of `CustomerInput`, made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` is the variant.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further members of `ProductVariantsBulkInput`, made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
 
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: >-
       An exchange whose refund was still pending asked to be booked by hand, and that question stayed after it was booked. It now waits for the

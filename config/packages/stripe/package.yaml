@@ -5,7 +5,35 @@ about: Payments, payment links, refunds, payouts, subscriptions, customers and p
 fills: [payments, billing]
 copy_only: [subscribes]
 
+hooks:
+  customer_extra:
+    about: The extra fields of a customer. `raw` is the customer as the API returns it.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further keys of the customer's `metadata`, made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` is the product as the API returns it.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further keys of the product's `metadata`, made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
+
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: It states the service periods of its invoices, by which the tie-out checks deferred revenue.
   - version: 3

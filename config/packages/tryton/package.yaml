@@ -32,6 +32,16 @@ settings:
     with: item-sync
     type: bool
     default: true
+  customer_fields:
+    about: The internal names of further fields of a party, which the hook `customer_extra` can then read.
+    with: customer-sync
+    type: [text]
+    default: []
+  item_fields:
+    about: The internal names of further fields of a product, which the hook `item_extra` can then read.
+    with: item-sync
+    type: [text]
+    default: []
 
 hooks:
   sales_order_values:
@@ -52,8 +62,34 @@ hooks:
     takes: {line: line, order: order}
     returns: map
     default: "{}"
+  customer_extra:
+    about: The extra fields of a customer. `raw` is the party.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further fields of the party (party.party), made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` is the variant's product.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further fields of the product (product.template), made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
 
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: >-
       It books returned transfers, and gives open shipments and a sale's invoice a corrected address. It defers credits that name no product.

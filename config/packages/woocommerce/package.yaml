@@ -51,8 +51,34 @@ hooks:
     takes: {raw: woocommerce_raw_line}
     returns?: line_extra
     default: "null"
+  customer_extra:
+    about: The extra fields of a customer. `raw` is the customer as the API returns it.
+    with: customer-sync
+    takes: {raw: map}
+    returns: customer_extra
+    default: "{}"
+  customer_values:
+    about: Further fields of the customer, such as `meta_data`, made from the extra fields. Null clears one.
+    with: customer-sync
+    takes: {extra: customer_extra}
+    returns: map
+    default: "{}"
+  item_extra:
+    about: The extra fields of an item. `raw` is the product or variation as the API returns it.
+    with: item-sync
+    takes: {raw: map}
+    returns: item_extra
+    default: "{}"
+  item_values:
+    about: Further fields of the product or variation, made from the extra fields. Null clears one.
+    with: item-sync
+    takes: {extra: item_extra}
+    returns: map
+    default: "{}"
 
 changes:
+  - version: 3
+    note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: >-
       The tie-out also reads the orders in the trash.

@@ -32,6 +32,7 @@ pub(super) fn format_today() -> String {
 /// Returns the roles of a package of processes that `company.yaml` gives to systems. Those with shared operations are not among them.
 pub(super) fn list_roles(package: &Package) -> Vec<&str> {
     let named = package.files.iter().filter(|(_, text)| !text.contains("\nshared:"));
+    let named = named.filter(|(_, text)| !text.contains("\nsubscribers:"));
     named.filter_map(|(path, _)| path.strip_prefix("roles/")?.strip_suffix(".yaml")).collect()
 }
 

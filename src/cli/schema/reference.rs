@@ -90,6 +90,7 @@ static CHAPTERS: &[&[&KeyTable]] = &[
     &[
         &definitions::ROLE,
         &connector::KIT,
+        &test::SUBSCRIBER_ROLE,
         &definitions::TYPES,
         &definitions::FUNCTIONS,
         &definitions::EXPRESSIONS,

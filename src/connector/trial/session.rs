@@ -109,10 +109,7 @@ impl<'a, L: Fn(&str) -> Option<String>> TrialSession<'a, L> {
                 StepTurn::Done(_) => return Ok(None),
                 StepTurn::Failed(failure) => return Ok(Some(failure)),
             };
-            let is_repeated = !call.operation.is_read && call.operation.uncertain != UncertaintyPolicy::Hold;
-            let mut lost = LostWrites::new();
-            let answer =
-                if is_repeated { self.disturb(&call, &mut lost).await? } else { self.run(&call).await? };
+            let (answer, passed) = self.run_disturbed(&call).await?;
             let step = call.path.split('.').next().unwrap_or_default();
             if answer.is_err() && kit.may_fail.iter().any(|name| name == step) {
                 turn = run.skip(self.deps.clock.now());
@@ -120,14 +117,25 @@ impl<'a, L: Fn(&str) -> Option<String>> TrialSession<'a, L> {
             }
             turn = run.answer(answer, self.deps.clock.now());
             if !matches!(&turn, StepTurn::Failed(failure) if failure.path == call.path) {
-                see(VerifiedStep {
-                    step: call.path,
-                    operation: call.operation.name.clone(),
-                    lost: lost.len(),
-                    is_repeated,
-                });
+                see(passed);
             }
         }
+    }
+
+    /// Runs an operation as a test kit does: if it writes and may be repeated, with lost answers and a repeat.
+    ///
+    /// # Errors
+    /// Those of [`TrialSession::check`].
+    #[doc(hidden)]
+    pub async fn run_disturbed(
+        &mut self,
+        call: &StepCall,
+    ) -> Result<(Result<Value, String>, VerifiedStep), TrialError> {
+        let is_repeated = !call.operation.is_read && call.operation.uncertain != UncertaintyPolicy::Hold;
+        let mut lost = LostWrites::new();
+        let answer = if is_repeated { self.disturb(call, &mut lost).await? } else { self.run(call).await? };
+        let (step, operation) = (call.path.clone(), call.operation.name.clone());
+        Ok((answer, VerifiedStep { step, operation, lost: lost.len(), is_repeated }))
     }
 
     /// Runs an operation until it ends with no answer dropped, and then once more.

@@ -26,7 +26,7 @@ impl Loader<'_> {
         for (node, text) in contract::merge_extensions(documents, self.reader) {
             let mut node = self.overlay.apply(node);
             SharingRole::fill(&roles, &mut node, self.reader);
-            let Some(connector) = contract::parse_with(&Item::root(&node, self.reader), self.protocols)
+            let Some(mut connector) = contract::parse_with(&Item::root(&node, self.reader), self.protocols)
             else {
                 self.unread.insert("connector");
                 continue;
@@ -39,6 +39,9 @@ impl Loader<'_> {
                 let message = format!("connector `{}` is defined twice", connector.name);
                 self.report_error(&node, "connector", message, "give one of them another name, or delete it");
                 continue;
+            }
+            if !connector.subscribes.is_empty() {
+                self.follow_changed(&node, &mut connector);
             }
             self.documents.connectors.insert(connector.name.to_string(), node);
             connectors.insert(connector.name.clone(), connector);

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use syncline_actors::process::record::SEEN;
 use syncline_actors::process::{Process, check};
 use syncline_connector::contract::OperationDef;
 use syncline_expr::mapping::Mapping;
@@ -44,6 +45,9 @@ impl Loader<'_> {
         receiver: &Process,
         message: &str,
     ) {
+        if message == SEEN && receiver.is_record_message(message) {
+            self.check_seen(at, map, receiver);
+        }
         if let Some(kind) = receiver.messages.get(message).and_then(|def| def.data.as_ref()) {
             return self.check_type(at, map, kind, &format!("the data of `{message}`"));
         }

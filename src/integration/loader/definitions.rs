@@ -9,6 +9,7 @@ use syncline_model::document::{Item, ParsedDocuments, Place, Problem, Reader, Ya
 
 use super::Loader;
 use crate::files::{COMPANY, Files};
+use crate::suite::subscribers::SubscriberRole;
 
 /// Reads the definitions. Their expressions are checked later, by [`syncline_expr::function::check_definitions`].
 pub(super) fn read_definitions(
@@ -39,7 +40,8 @@ pub(super) fn read_definitions(
             all.read_functions(&Item::root(&node, reader));
         }
     }
-    for node in read("roles/", &["role"]).iter().filter(|node| !SharingRole::is_in(node)) {
+    let is_plain = |node: &&YamlNode| !SharingRole::is_in(node) && !SubscriberRole::is_in(node);
+    for node in read("roles/", &["role"]).iter().filter(is_plain) {
         all.read_role(&Item::root(node, reader));
     }
     for node in read(COMPANY, &["roles"]) {

@@ -10,6 +10,7 @@ use syncline_model::document::{
 use super::company::CompanyFile;
 use super::given::{
     GivenFunctions, add_named_members, build_context, build_extra, build_hooks, build_settings,
+    drop_missing_extra,
 };
 use super::lock::PackageSet;
 use super::manifest::Package;
@@ -191,6 +192,7 @@ impl Expander<'_> {
         }
         for instance in &instances {
             add_named_members(instance, &mut self.out.documents);
+            drop_missing_extra(instance, &mut self.out.documents);
         }
         self.out.tie_outs = plan_tie_outs(&file, &instances, &self.out.documents);
         self.add_roles(&file, &of_companies);

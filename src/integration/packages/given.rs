@@ -14,7 +14,7 @@ use super::company::{Adaptation, CompanyFile, NamedNodes};
 use super::plan::PackageInstance;
 use super::rename::Renaming;
 use super::switches::write_times;
-use super::tree::{build_map, build_text, check_name, edit_entries, refuse_unknown};
+use super::tree::{build_map, build_text, check_name, edit_entries, refuse_unknown, remove_key};
 use crate::files::Files;
 
 /// The definitions of functions, by their plain names.
@@ -240,4 +240,35 @@ pub(super) fn build_extra(
     let names = YamlNode { place: place.clone(), kind: names };
     (!types.is_empty())
         .then(|| build_map(place, [("types", build_map(place, types)), ("unversioned", names)]))
+}
+
+/// Lets a system's subscription work with a package that takes no extra fields, because it was ejected before it did: the type of those
+/// fields is empty, and the subscription does not send them.
+pub(super) fn drop_missing_extra(instance: &PackageInstance<'_>, documents: &mut BTreeMap<String, YamlNode>) {
+    let hooks =
+        instance.package.manifest.hooks.values().filter(|hook| instance.has_part(hook.with.as_deref()));
+    for name in hooks.filter_map(|hook| hook.returns.as_text()) {
+        let is_defined = |node: &YamlNode| node.get("types").is_some_and(|types| types.get(name).is_some());
+        let Some(kind) = name.strip_suffix("_extra").filter(|_| !documents.values().any(is_defined)) else {
+            continue;
+        };
+        let (read, mut is_subscribed) = (format!("{kind}.extra"), false);
+        let subscriptions = documents.values_mut().flat_map(|node| edit_entries(node, "subscribes"));
+        for (_, subscription) in subscriptions.filter(|(key, _)| key.text == kind) {
+            let given = edit_entries(subscription, "with").iter_mut();
+            let reading = given.filter(|(_, value)| value.as_text().is_some_and(|text| text.contains(&read)));
+            let names: Vec<String> = reading.map(|(key, _)| key.text.clone()).collect();
+            if let YamlKind::Map(entries) = &mut subscription.kind {
+                for (_, with) in entries.iter_mut().filter(|(key, _)| key.text == "with") {
+                    names.iter().for_each(|name| remove_key(with, name));
+                }
+            }
+            is_subscribed = true;
+        }
+        if is_subscribed {
+            let place = instance.place;
+            let types = build_map(place, [(name, build_map::<String>(place, []))]);
+            documents.insert(format!("types/@{name}.yaml"), build_map(place, [("types", types)]));
+        }
+    }
 }

@@ -111,3 +111,22 @@ pub static VIEW_TESTS: KeyTable = KeyTable {
         ]),
     ],
 };
+
+/// The keys of a file in `roles/` for the subscribers of master data.
+#[doc(hidden)]
+#[rustfmt::skip]
+pub static SUBSCRIBER_ROLE: KeyTable = KeyTable {
+    title: "Roles of subscribers",
+    intro: "`roles/<name>.yaml`, for all connectors that subscribe to a process. See [master data](../guides/master-data.md#testing-a-subscription).",
+    keys: &[
+        Key::mandatory("role", "its name, for `connectors verify --role`"),
+        Key::mandatory("subscribers", "the process"),
+        Key::optional("fields", "by field: a more exact type than the process has, to which `lint` holds each copy"),
+        Key::optional("verify", "its test kit").members(&[
+            Key::mandatory("created", "the fields of a new record; `{run}` stands for a unique text"),
+            Key::mandatory("changed", "a second value for each"),
+            Key::optional("emptied", "the fields that are then emptied"),
+            Key::optional("may_fail", "those of them that a system may refuse to empty"),
+        ]),
+    ],
+};

@@ -173,6 +173,8 @@ class Stripe(Fake):
         if key not in self.answers:
             new = number or f"{kind[:3]}_{self.make_id()}"
             row = self.rows[kind].setdefault(new, {"id": new, "metadata": {}, **self.BLANK[kind]})
+            # Stripe sets each key of `metadata` by itself, and removes one that is empty.
+            values["metadata"] = {key: text for key, text in (row["metadata"] | values.get("metadata", {})).items() if text}
             row |= {name: None if value == "" else value for name, value in values.items()} | {"updated": int(time.time())}
             self.answers[key] = self.report(kind, "updated" if number else "created", row)
         return self.answers[key]

@@ -81,8 +81,8 @@ class NetSuite(Fake):
 
     TABLES = {
         "customer": "id isinactive lastmodifieddate entityid isperson companyname firstname lastname email phone parent"
-        " defaultbillingaddress",
-        "item": "id isinactive lastmodifieddate itemid displayname itemtype subtype",
+        " defaultbillingaddress comments",
+        "item": "id isinactive lastmodifieddate itemid displayname itemtype subtype upccode",
         "entityaddress": "nkey addr1 addr2 city zip country",
     }
 
@@ -126,10 +126,10 @@ class BusinessCentral(Fake):
     BLANK: dict[str, Row] = {
         "customers": dict.fromkeys(
             ("number", "displayName", "type", "email", "phoneNumber", "taxRegistrationNumber", "blocked")
-            + ("addressLine1", "addressLine2", "city", "postalCode", "country"),
+            + ("addressLine1", "addressLine2", "city", "postalCode", "country", "website"),
             "",
         ),
-        "items": {"number": "", "displayName": "", "unitPrice": 0, "priceIncludesTax": False, "blocked": False},
+        "items": {"number": "", "displayName": "", "gtin": "", "unitPrice": 0, "priceIncludesTax": False, "blocked": False},
     }
 
     def answer(self, request: Request) -> Any:

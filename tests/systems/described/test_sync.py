@@ -13,6 +13,8 @@ import pytest
 import yaml
 from kit import Integration, Node, Refused, Server, parse_json, to_json
 
+from tests.systems.company import set_key
+
 FAKES = {
     "business_central": documented.BusinessCentral,
     "hubspot": judged.HubSpot,
@@ -305,3 +307,56 @@ def test_without_sync_prices_a_shop_keeps_its_own_price_while_names_travel(tmp_p
             assert node.list_exceptions() == []
         shop.assert_has(in_shop, gross | {"name": "Screw"})
         books.assert_has(in_books, edited)
+
+
+def verify(system):
+    """Returns the steps of the kit that have passed."""
+    (role,) = parse_json(system.integration.verify(system.name, "--json", *system.options))["roles"]
+    return [step["step"] for step in role["passed"]]
+
+
+@pytest.mark.parametrize(
+    ("name", "kind"), [(name, kind) for kind in ("customer", "item") for name in FAKES if (name, kind) != ("mollie", "item")]
+)
+def test_a_subscription_passes_its_kit(open_system, name, kind):
+    system = open_system(name, kind)
+    system.integration.lint()
+    steps = verify(system)
+    assert {"create", "read", "change name", "list"} <= set(steps)
+    assert steps[-1] in ("delete", "change archived")
+
+
+# By system and kind: the field that is fetched if that needs a setting, the expression that reads it, and the key that writes it.
+EXTRA = {
+    ("business_central", "customer"): (None, "raw.website", "website"),
+    ("business_central", "item"): (None, "raw.gtin", "gtin"),
+    ("hubspot", "customer"): ("industry", "raw.industry", "industry"),
+    ("hubspot", "item"): ("description", "raw.description", "description"),
+    ("mollie", "customer"): (None, "raw.locale", "locale"),
+    ("netsuite", "customer"): ("comments", "raw.comments", "comments"),
+    ("netsuite", "item"): ("upccode", "raw.upccode", "upcCode"),
+    ("quickbooks", "customer"): (None, "raw.Notes", "Notes"),
+    ("quickbooks", "item"): (None, "raw.Description", "Description"),
+    ("salesforce", "customer"): ("Industry", "raw.Industry", "Industry"),
+    ("salesforce", "item"): ("Family", "raw.Family", "Family"),
+    ("shopify", "customer"): ("note", "raw.note", "note"),
+    ("shopify", "item"): ("barcode", "raw.barcode", "barcode"),
+    ("stripe", "customer"): (None, "raw.metadata.remark", "remark"),
+    ("stripe", "item"): (None, "raw.metadata.remark", "remark"),
+    ("woocommerce", "item"): (None, "raw.description", "description"),
+    ("xero", "customer"): (None, "raw.AccountNumber", "AccountNumber"),
+    ("xero", "item"): (None, "raw.Description", "Description"),
+}
+
+
+@pytest.mark.parametrize(("name", "kind"), EXTRA)
+def test_hooks_write_read_and_empty_an_extra_field(open_system, name, kind):
+    system, (fetched, read, written) = open_system(name, kind), EXTRA[name, kind]
+    set_key(system.integration.folder, "uses", {f"{kind}-sync": {"extra": {kind: {"remark": "text"}}}})
+    hooks = {
+        f"{kind}_extra": {"remark": f"to_text(default({read}, null))"},
+        f"{kind}_values": {written: "default(extra.remark, null)"},
+    }
+    with system.integration.adapt(name, hooks=hooks, settings={f"{kind}_fields": [fetched]} if fetched else {}):
+        system.integration.lint()
+        assert {"change extra", "empty extra"} <= set(verify(system))

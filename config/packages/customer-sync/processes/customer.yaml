@@ -4,7 +4,7 @@
 # `phone: {type: text, conflict: latest}` or `name: {type: text, prefer: [odoo]}`.
 
 process: customer
-version: 3
+version: 4
 title: Customer
 record: {when: "has(customer.name)"}
 owner: {team: integration, escalate: "#integration"}
@@ -20,6 +20,7 @@ fields:
   shipping: {type: map, members: whole} # the same, if goods go elsewhere
   contact_emails: {type: map, members: entries}      # by the person's name
   contact_phones: {type: map, members: entries}
+  extra: customer_extra                 # the user's own fields, which company.yaml declares
   archived: bool
   merged_into: text                     # the key of the customer that it has become a part of
   ids: {type: map, search: true}        # its id in each system
@@ -38,7 +39,7 @@ brake: {changes: 5%, deletions: 1%}
 
 personal:
   of: "'customer/' + customer.merged_into"
-  fields: [name, email, phone, tax_id, billing, shipping, contact_emails, contact_phones]
+  fields: [name, email, phone, tax_id, billing, shipping, contact_emails, contact_phones, extra]
 
 page:
   number: "default(customer.name, entity.key)"
@@ -88,6 +89,12 @@ states:
 
 anywhere:
   customer.changed:
-    set: {name: data.name, email??: data.email, phone??: data.phone, tax_id??: data.tax_id, "billing.*": "default(data.billing, {})"}
+    set:
+      name: data.name
+      email??: data.email
+      phone??: data.phone
+      tax_id??: data.tax_id
+      "billing.*": "default(data.billing, {})"
+      "extra.*": "default(data.extra, {})"
   customer.lookup: {when: "default(customer.ids[data.system], '') != ''", set: {lookup: data}, call: [answer_lookup]}
   customer.close: {to: closed}

@@ -17,4 +17,11 @@ types:
     contact_emails?: map    # by name; null removes one
     contact_phones?: map
     archived?: bool
+    values?: map            # the result of the hook `customer_values`
     revision?: any          # of the last reading, for systems that can refuse to overwrite a newer one
+
+  customer_address:
+    street?: text           # its lines, with line breaks between them
+    city?: text
+    postal_code?: text
+    country?: text          # a code, such as DE

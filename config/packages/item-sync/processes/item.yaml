@@ -4,7 +4,7 @@
 # `price: {type: number, prefer: [odoo]}`.
 
 process: item
-version: 2
+version: 3
 title: Item
 record: {when: "has(item.name)"}
 owner: {team: integration, escalate: "#integration"}
@@ -19,6 +19,7 @@ fields:
   type: text                            # goods or service
   unit: text                            # as the systems' tables of units name it
   variant_of: text                      # the name of the product, if that has several variants
+  extra: item_extra                     # the user's own fields, which company.yaml declares
   archived: bool
   merged_into: text                     # the key of the item that it has become a part of
   ids: {type: map, search: true}        # its id in each system
@@ -74,5 +75,13 @@ states:
   closed: {end: completed}
 
 anywhere:
-  item.changed: {set: {sku: data.sku, name: data.name, price?: data.price, tax_rate?: data.tax_rate, type?: data.type, unit?: data.unit}}
+  item.changed:
+    set:
+      sku: data.sku
+      name: data.name
+      price?: data.price
+      tax_rate?: data.tax_rate
+      type?: data.type
+      unit?: data.unit
+      "extra.*": "default(data.extra, {})"
   item.close: {to: closed}

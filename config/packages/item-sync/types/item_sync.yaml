@@ -11,4 +11,5 @@ types:
     type?: text
     unit?: text
     archived?: bool
+    values?: map            # the result of the hook `item_values`
     revision?: any          # of the last reading, for systems that can refuse to overwrite a newer one

@@ -40,6 +40,26 @@ functions:
       - {input: {name: Acme}, members: {Name: name, Mail: email}, empty: false, is: {Name: Acme}}
       - {input: {id: "7", changed: [email], name: Acme}, members: {Name: name, Mail: email}, empty: false, is: {Mail: false}}
 
+  # The same for the system's fields that a user's hook fills from the extra fields.
+  extra_values:
+    takes: {input: {id?: text, changed?: [text], values?: map}, empty: any}
+    returns: map
+    is: >-
+      default(input.values, {}).transformMap(field, value, is_changed(input, ['values']) && (has(input.id) || value != null),
+        value == null ? empty : value)
+    examples:
+      - {input: {values: {Segment: gold, Region: null}}, empty: false, is: {Segment: gold}}
+      - {input: {id: "7", changed: [values], values: {Region: null}}, empty: false, is: {Region: false}}
+      - {input: {id: "7", changed: [name], values: {Segment: gold}}, empty: false, is: {}}
+
+  # The end of a list of fields with spaces between them.
+  join_fields:
+    takes: {names: [text]}
+    returns: text
+    is: "names.map(name, ' ' + name).join('')"
+    examples:
+      - {names: [code, lang.code], is: " code lang.code"}
+
   # A record that Syncline creates gets its key, by which it is found after a lost answer. The prefix tells it from a person's own number.
   to_marker:
     takes: {key: text}

@@ -2,19 +2,20 @@
 
 expressions:
   netsuite_customer_select(): >-
-    'r.entityid, r.isperson, r.companyname, r.firstname, r.lastname, r.email, r.phone, a.addr1, a.addr2, a.city, a.zip, a.country '
+    customer_fields().map(name, 'r.' + name + ', ').join('')
+    + 'r.entityid, r.isperson, r.companyname, r.firstname, r.lastname, r.email, r.phone, a.addr1, a.addr2, a.city, a.zip, a.country '
     + 'FROM customer r LEFT JOIN entityaddress a ON a.nkey = r.defaultbillingaddress WHERE r.parent IS NULL'
 
   netsuite_to_customer(row): >-
     {'id': row.id, 'changed_at': netsuite_read_time(row.changed_at), 'archived': row.isinactive == 'T', 'name': netsuite_customer_name(row),
-    'email': default(row.email, null), 'phone': default(row.phone, null), 'billing': pick_address(row, ['addr1', 'addr2', 'city', 'zip', 'country'])}
+    'extra': customer_extra(row), 'email': default(row.email, null), 'phone': default(row.phone, null), 'billing': pick_address(row, ['addr1', 'addr2', 'city', 'zip', 'country'])}
   netsuite_customer_name(row): >-
     default(row.isperson == 'T' ? join_names(default(row.firstname, null), default(row.lastname, null)) : default(row.companyname, null), row.entityid)
 
   # `lines` are those of the address book. One with an `internalId` is changed, any other is added.
   netsuite_customer_values(input, is_person, lines): >-
     merge(merge(changed_fields(input, {'email': 'email', 'phone': 'phone', 'isInactive': 'archived'}, null), netsuite_name_values(input, is_person)),
-    netsuite_billing_values(input, lines.filter(line, line.defaultBilling)))
+    merge(extra_values(input, null), netsuite_billing_values(input, lines.filter(line, line.defaultBilling))))
   netsuite_name_values(input, is_person): >-
     !is_changed(input, ['name']) ? {} : is_person ? {'firstName': first_name(input.name), 'lastName': last_name(input.name)}
     : {'companyName': input.name.substring(0, 83)}

@@ -11,7 +11,7 @@ expressions:
 
   odoo_partner_fields(): >-
     ['ref', 'name', 'email', 'phone', 'vat', 'street', 'street2', 'city', 'zip', 'country_code', 'active', 'write_date', 'type', 'parent_id',
-     'customer_rank', 'is_company']
+     'customer_rank', 'is_company'] + customer_fields()
 
   # The active contacts and addresses within `row`, of one type. As in `address_get`, the first address of a use counts, or else the own.
   odoo_within(row, type): "row.children.filter(one, one.active && one.type == type && !one.is_company && one.ref != odoo_order_address_mark())"
@@ -36,7 +36,7 @@ expressions:
     merge(odoo_to_partner(row), row.parent_id != false ? {'left_out': 'people within a company, who travel as its contacts'} : odoo_to_firm(row))
   odoo_to_partner(row): >-
     {'id': string(row.id), 'key': odoo_key(row), 'changed_at': latest_time(([row] + row.children).map(one, string(odoo_read_time(one.write_date)))),
-    'name': to_text(row.name), 'email': to_text(row.email), 'phone': to_text(row.phone), 'archived': !row.active}
+    'name': to_text(row.name), 'email': to_text(row.email), 'phone': to_text(row.phone), 'archived': !row.active, 'extra': customer_extra(row)}
 
   odoo_to_firm(row): >-
     merge({'tax_id': row.vat == '/' ? null : to_text(row.vat), 'billing': odoo_to_address(odoo_billing(row)),
@@ -53,7 +53,7 @@ expressions:
     {'street': 'street', 'street2': 'street2', 'city': 'city', 'zip': 'postal_code', 'country_id': 'country'}, false)
 
   odoo_partner_values(input): >-
-    merge(needs_marker(input) ? {'ref': odoo_marker(input.key, default(input.id, null))} : {},
+    merge(merge(extra_values(input, false), needs_marker(input) ? {'ref': odoo_marker(input.key, default(input.id, null))} : {}),
     changed_fields(merge(input, {'archived': !default(input.archived, false)}), {'name': 'name', 'email': 'email', 'phone': 'phone', 'active': 'archived'}, false))
 
   # What is written where, each as {id, values}; without an id, it is a new contact within the customer.

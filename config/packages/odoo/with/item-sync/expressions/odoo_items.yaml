@@ -10,7 +10,7 @@ expressions:
     merge(keep_price(sync_prices(), 'price', odoo_item_basics(row)), merge(odoo_item_details(row, taxes), {'left_out': sync_prices()
     && taxes.exists(tax, tax.price_include) ? 'products whose price includes tax' : null}))
   odoo_item_basics(row): >-
-    {'id': string(row.id), 'changed_at': odoo_read_time(row.write_date), 'sku': to_text(row.default_code), 'is_sold': row.sale_ok,
+    {'id': string(row.id), 'changed_at': odoo_read_time(row.write_date), 'sku': to_text(row.default_code), 'extra': item_extra(row),
     'name': odoo_item_name(row), 'price': to_price(round(row.lst_price, 6)), 'archived': !row.active}
   odoo_item_details(row, taxes): >-
     drop_unknown({'tax_rate': sync_taxes() && size(taxes) == 1 && taxes[0].amount_type == 'percent' ? taxes[0].amount

@@ -2,8 +2,11 @@
 
 expressions:
   stripe_to_item(row): >-
-    {'id': row.id, 'changed_at': timestamp(row.updated), 'sku': to_text(default(row.metadata.sku, null)), 'name': row.name, 'archived': !row.active}
+    {'id': row.id, 'changed_at': timestamp(row.updated), 'sku': to_text(default(row.metadata.sku, null)), 'name': row.name, 'archived': !row.active,
+    'extra': item_extra(row)}
 
   stripe_item_values(input): >-
     merge(changed_fields(merge(input, {'archived': !default(input.archived, false)}), {'name': 'name', 'active': 'archived'}, ''),
-    is_changed(input, ['sku']) ? {'metadata': {'sku': default(input.sku, '')}} : {})
+    {'metadata': stripe_item_metadata(input)})
+
+  stripe_item_metadata(input): "merge(extra_values(input, ''), changed_fields(input, {'sku': 'sku'}, ''))"

@@ -12,7 +12,7 @@ expressions:
     + 'identifiers.type identifiers.code identifiers.code_compact contact_mechanisms.type contact_mechanisms.value '
     + 'contact_mechanisms.name contact_mechanisms.comment '
     + 'addresses.street addresses.city addresses.postal_code addresses.country.code addresses.invoice addresses.delivery '
-    + tryton_list_stamps()
+    + tryton_list_stamps() + join_fields(customer_fields())
   tryton_list_stamps(): >-
     flatten(['identifiers.', 'contact_mechanisms.', 'addresses.'].map(list, ['active', 'last_modified_at', '_timestamp'].map(name, list + name))).join(' ')
 
@@ -55,7 +55,8 @@ expressions:
     {'email': to_text(default(tryton_contact(party, 'email')[0].value, null)), 'phone': to_text(default(tryton_contact(party, 'phone')[0].value, null)),
     'contact_emails': to_contacts(tryton_people(party, 'email'), 'value'), 'contact_phones': to_contacts(tryton_people(party, 'phone'), 'value')}
   tryton_party_details(party): >-
-    {'name': to_text(party.name), 'billing': tryton_to_address(tryton_billing(party)), 'tax_id': default(tryton_tax(party).map(one, one.type == null
+    {'name': to_text(party.name), 'extra': customer_extra(party),
+    'billing': tryton_to_address(tryton_billing(party)), 'tax_id': default(tryton_tax(party).map(one, one.type == null
     ? one.code.substring(7) : tryton_tax_id(one.type, one.code_compact))[0], null)}
 
   # Tryton checks a tax number by its type. Only a VAT number of the EU shows its type; others get a label instead, unless they have one.
@@ -98,7 +99,7 @@ expressions:
 
   tryton_party_values(party, input, country, destination): >-
     merge(changed_fields(merge(input, {'name': tryton_line(input.name), 'archived': !default(input.archived, false)}), {'name': 'name',
-    'active': 'archived'}, null), tryton_party_lists(party, input, country, destination))
+    'active': 'archived'}, null), merge(extra_values(input, null), tryton_party_lists(party, input, country, destination)))
   tryton_party_lists(party, input, country, destination): >-
     {'contact_mechanisms': tryton_put_contacts(party, input, 'email') + tryton_put_contacts(party, input, 'phone'),
     'identifiers': tryton_put_identifiers(party, input), 'addresses': tryton_put_billing(party, input, country)

@@ -4,7 +4,7 @@ expressions:
   tryton_variant_fields(): >-
     'code suffix_code active list_price last_modified_at _timestamp list_prices.last_modified_at template.name template.code template.active '
     + 'template.list_price template.products.id template.last_modified_at template._timestamp template.list_prices.last_modified_at '
-    + 'template.salable template.type template.default_uom.symbol template.account_category.id'
+    + 'template.salable template.type template.default_uom.symbol template.account_category.id' + join_fields(item_fields().map(name, 'template.' + name))
 
   # Only a single tax in percent gives a category a rate.
   tryton_category_rate(category): >-
@@ -20,7 +20,7 @@ expressions:
   tryton_item_details(row): >-
     drop_unknown({'tax_rate': default(row.tax_rate, null), 'type': row.template.type == 'service' ? 'service'
     : 'goods', 'unit': translate_unit(table('tryton_units'), 'name', 'unit', row.template.default_uom.symbol),
-    'variant_of': size(row.template.products) > 1 ? row.template.name : null})
+    'variant_of': size(row.template.products) > 1 ? row.template.name : null, 'extra': item_extra(row.template)})
 
   # Tryton counts trailing zeros among its four decimals. A price that needs more is refused there.
   tryton_price(input): >-

@@ -6,7 +6,7 @@ expressions:
     + 'Z'), 'left_out': to_text(row.billing.company) == null ? null : 'buyers for a firm, whose orders lead to that firm'})
   woocommerce_customer_details(row): >-
     {'name': woocommerce_customer_name(row), 'email': to_text(row.email), 'phone': to_text(row.billing.phone),
-    'billing': pick_address(row.billing, ['address_1', 'address_2', 'city', 'postcode', 'country'])}
+    'billing': pick_address(row.billing, ['address_1', 'address_2', 'city', 'postcode', 'country']), 'extra': customer_extra(row)}
   woocommerce_customer_name(row): >-
     decode_entities(coalesce(to_text(row.billing.company), join_names(row.first_name, row.last_name),
     join_names(row.billing.first_name, row.billing.last_name), row.email))
@@ -17,3 +17,5 @@ expressions:
   woocommerce_billing_values(input, as_company): >-
     changed_fields(split_street(input), merge({'phone': 'phone', 'address_1': 'street', 'address_2': 'street2', 'city': 'city', 'postcode': 'postal_code',
     'country': 'country'}, as_company ? {'company': 'name'} : {}), '')
+
+  woocommerce_all_values(input, as_company): "merge(extra_values(input, ''), woocommerce_customer_values(input, as_company))"

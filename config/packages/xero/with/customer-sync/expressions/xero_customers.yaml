@@ -12,7 +12,8 @@ expressions:
     'changed_at': parse_time(row.UpdatedDateUTC, 'odata'), 'archived': row.ContactStatus != 'ACTIVE', 'merged_into': default(row.MergedToContactID, null)})
   xero_contact_details(row): >-
     {'name': to_text(row.Name), 'email': to_text(default(row.EmailAddress, null)), 'tax_id': to_text(default(row.TaxNumber, null)),
-    'phone': xero_phone_text(xero_phone(row)), 'billing': pick_address(xero_postal(row), ['AddressLine1', 'AddressLine2', 'City', 'PostalCode', 'Country'])}
+    'phone': xero_phone_text(xero_phone(row)), 'billing': pick_address(xero_postal(row), ['AddressLine1', 'AddressLine2', 'City', 'PostalCode', 'Country']),
+    'extra': customer_extra(row)}
   xero_phone_text(phone): >-
     to_text([default(phone.PhoneCountryCode, ''), default(phone.PhoneAreaCode, ''), default(phone.PhoneNumber, '')].filter(part, part != '').join(' '))
 
@@ -22,8 +23,9 @@ expressions:
     : {}), merge(is_changed(input, address_members()) ? {'Addresses': xero_addresses(row, input)}
     : {}, is_changed(input, ['phone']) ? {'Phones': xero_phones(row, input)} : {}))
   xero_plain_values(input): >-
+    merge(extra_values(input, ''),
     changed_fields(merge(input, {'archived': default(input.archived, false) ? 'ARCHIVED' : 'ACTIVE'}), {'Name': 'name', 'EmailAddress': 'email',
-    'TaxNumber': 'tax_id', 'ContactStatus': 'archived'}, '')
+    'TaxNumber': 'tax_id', 'ContactStatus': 'archived'}, ''))
   xero_addresses(row, input): >-
     default(row.Addresses, []).filter(one, one.AddressType != 'POBOX') + [merge(xero_postal(row), changed_fields(split_street(input),
     {'AddressLine1': 'street', 'AddressLine2': 'street2', 'City': 'city', 'PostalCode': 'postal_code', 'Country': 'country'}, ''))]

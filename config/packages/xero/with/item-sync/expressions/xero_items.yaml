@@ -4,7 +4,8 @@ expressions:
   xero_to_item(row): >-
     keep_price(sync_prices(), 'price',
     {'id': row.ItemID, 'changed_at': parse_time(row.UpdatedDateUTC, 'odata'), 'sku': row.Code,
-     'name': default(to_text(default(row.Name, null)), row.Code), 'price': to_price(default(row.SalesDetails.UnitPrice, null))})
+     'name': default(to_text(default(row.Name, null)), row.Code), 'price': to_price(default(row.SalesDetails.UnitPrice, null)),
+     'extra': item_extra(row)})
 
   # Xero needs the code with every write, and takes 50 characters of a name. The details of sales are sent whole.
   xero_item(row, input): >-

@@ -57,4 +57,5 @@ subscribes:
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
       archived: "default(customer.archived, false)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

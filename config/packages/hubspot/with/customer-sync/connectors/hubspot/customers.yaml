@@ -106,4 +106,5 @@ subscribes:
       city: "default(customer.billing.city, null)"
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

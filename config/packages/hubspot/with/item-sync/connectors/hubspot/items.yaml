@@ -16,12 +16,12 @@ checks:
 operations:
   read_item:
     steps:
-      found: {call: read_object, with: {type: "'products'", id: input.id, properties: keys(hubspot_item_members())}}
+      found: {call: read_object, with: {type: "'products'", id: input.id, properties: keys(hubspot_item_members()) + item_fields()}}
     result: {record: "steps.found.row == null ? null : hubspot_to_item(steps.found.row)"}
 
   scan_items:
     steps:
-      found: {call: search_objects, with: {type: "'products'", page: input, properties: keys(hubspot_item_members())}}
+      found: {call: search_objects, with: {type: "'products'", page: input, properties: keys(hubspot_item_members()) + item_fields()}}
     result: {records: "steps.found.rows.map(row, hubspot_to_item(row))", next: steps.found.next}
 
   add_item:
@@ -54,5 +54,9 @@ subscribes:
     create: add_item
     operation: change_item
     delete: remove_item
-    with: {sku: "default(item.sku, null)", name: item.name, price: "sync_prices() ? default(item.price, null) : null"}
+    with:
+      sku: "default(item.sku, null)"
+      name: item.name
+      price: "sync_prices() ? default(item.price, null) : null"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

@@ -35,7 +35,7 @@ operations:
     method: POST
     path: /v2/customers
     headers: {Idempotency-Key: sha256(key)}
-    body: {name: input.name, email?: input.email, metadata: {syncline_key: input.key}}
+    body: mollie_customer_values(input)
     idempotency: header
     key_kept: 1h
     uncertain: resend
@@ -45,7 +45,7 @@ operations:
     input: customer_change
     method: PATCH
     path: "/v2/customers/{input.id}"
-    body: "merge(changed_fields(input, {'name': 'name', 'email': 'email'}, null), needs_marker(input) ? {'metadata': {'syncline_key': input.key}} : {})"
+    body: mollie_customer_values(input)
     idempotency: natural
     result: {id: body.id, record: mollie_to_customer(body)}
 
@@ -80,5 +80,9 @@ subscribes:
     create: add_customer
     operation: change_customer
     delete: remove_customer
-    with: {key: entity.key, name: customer.name, email: "default(customer.email, null)"}
+    with:
+      key: entity.key
+      name: customer.name
+      email: "default(customer.email, null)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

@@ -50,5 +50,9 @@ subscribes:
     list: scan_items
     create: add_item
     operation: change_item
-    with: {sku: "default(item.sku, null)", name: item.name, archived: "default(item.archived, false)"}
+    with:
+      sku: "default(item.sku, null)"
+      name: item.name
+      archived: "default(item.archived, false)"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

@@ -170,4 +170,5 @@ subscribes:
       contact_emails: "default(customer.contact_emails, null)"
       contact_phones: "default(customer.contact_phones, null)"
       archived: "default(customer.archived, false)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

@@ -33,7 +33,7 @@ operations:
     steps:
       found: {call: search_items, with: {domain: "(cursor_since(input) == null ? [] : [['sale_ok', '=', true]]) + odoo_page_domain(input, ['write_date', 'product_tmpl_id.write_date'])"}}
     result:
-      records: "steps.found.records.map(one, one.is_sold ? one : {'id': one.id, 'left_out': 'products that cannot be sold'})"
+      records: "steps.found.records.map(one, !(one.id in steps.found.unsold) ? one : {'id': one.id, 'left_out': 'products that cannot be sold'})"
       next: "size(steps.found.records) < 200 ? null : last(steps.found.records).id"
 
   add_item:
@@ -46,7 +46,7 @@ operations:
         call: create
         with:
           model: "'product.product'"
-          values: "merge(steps.kind.values, {'default_code': input.sku, 'name': input.name, 'list_price': default(input.price, 0), 'sale_ok': true})"
+          values: "merge(merge(extra_values(input, false), steps.kind.values), {'default_code': input.sku, 'name': input.name, 'list_price': default(input.price, 0), 'sale_ok': true})"
     result: {id: "string(coalesce(steps.created.id, steps.found.rows[0].id))"}
 
   change_item:
@@ -70,7 +70,7 @@ operations:
           model: "'product.product'"
           ids: "[int(input.id)]"
           values: >-
-            merge(steps.kind.values, changed_fields(merge(input, {'archived': !default(input.archived, false)}),
+            merge(merge(extra_values(input, false), steps.kind.values), changed_fields(merge(input, {'archived': !default(input.archived, false)}),
             keep_price(sync_prices(), 'lst_price', {'default_code': 'sku', 'name': 'name', 'lst_price': 'price', 'active': 'archived'}), false))
     result: {id: input.id}
 
@@ -118,10 +118,14 @@ operations:
         with:
           model: "'product.product'"
           domain: input.domain
-          fields: "['default_code', 'name', 'display_name', 'lst_price', 'active', 'write_date', 'sale_ok', 'taxes_id', 'type', 'uom_id', 'product_variant_count']"
+          fields: >-
+            ['default_code', 'name', 'display_name', 'lst_price', 'active', 'write_date', 'sale_ok', 'taxes_id', 'type', 'uom_id',
+            'product_variant_count'] + item_fields()
           limit: "200"
       taxes: {when: "(sync_taxes() || sync_prices()) && size(steps.found.rows) > 0", call: list_sales_taxes}
-    result: {records: "steps.found.rows.map(row, odoo_to_item(row, default(steps.taxes.rows, []).filter(tax, tax.id in row.taxes_id)))"}
+    result:
+      records: "steps.found.rows.map(row, odoo_to_item(row, default(steps.taxes.rows, []).filter(tax, tax.id in row.taxes_id)))"
+      unsold: "steps.found.rows.map(row, !row.sale_ok, string(row.id))"
 
 subscribes:
   item:
@@ -138,4 +142,5 @@ subscribes:
       type: "default(item.type, null)"
       unit: "default(item.unit, null)"
       archived: "default(item.archived, false)"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

@@ -74,4 +74,5 @@ subscribes:
       name: item.name
       price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

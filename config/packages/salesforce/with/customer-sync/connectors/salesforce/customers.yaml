@@ -33,7 +33,7 @@ operations:
     input: customer_change
     method: PATCH
     path: "/services/data/v62.0/sobjects/Account/Syncline_Key__c/{input.key}"
-    body: "changed_fields(input, salesforce_members(), null)"
+    body: "salesforce_account_values(input)"
     idempotency: natural
     result: {id: body.id}
 
@@ -46,7 +46,7 @@ operations:
           type: "'Account'"
           id: input.id
           revision?: input.revision
-          values: "merge(changed_fields(input, salesforce_members(), null), needs_marker(input) ? {'Syncline_Key__c': input.key} : {})"
+          values: "merge(salesforce_account_values(input), needs_marker(input) ? {'Syncline_Key__c': input.key} : {})"
     result: {id: input.id}
 
   remove_customer:
@@ -84,4 +84,5 @@ subscribes:
       city: "default(customer.billing.city, null)"
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

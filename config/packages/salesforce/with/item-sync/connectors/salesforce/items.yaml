@@ -15,12 +15,12 @@ checks:
 operations:
   read_item:
     steps:
-      found: {call: query_all, with: {type: "'Product2'", fields: "'ProductCode, Name, IsActive'", id: input.id}}
+      found: {call: query_all, with: {type: "'Product2'", fields: salesforce_product_fields(), id: input.id}}
     result: {record: "default(salesforce_to_items(steps.found.rows)[0], null)"}
 
   scan_items:
     steps:
-      page: {call: query_all, with: {type: "'Product2'", fields: "'ProductCode, Name, IsActive'", cursor?: input.cursor}}
+      page: {call: query_all, with: {type: "'Product2'", fields: salesforce_product_fields(), cursor?: input.cursor}}
     result: {records: salesforce_to_items(steps.page.rows), next: steps.page.next}
 
   add_item:
@@ -50,5 +50,9 @@ subscribes:
     list: scan_items
     create: add_item
     operation: change_item
-    with: {sku: "default(item.sku, null)", name: item.name, archived: "default(item.archived, false)"}
+    with:
+      sku: "default(item.sku, null)"
+      name: item.name
+      archived: "default(item.archived, false)"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

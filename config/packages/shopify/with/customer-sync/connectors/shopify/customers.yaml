@@ -47,7 +47,7 @@ operations:
     input: customer_change
     steps:
       written:
-        when: "is_changed(input, ['name', 'email', 'phone'])"
+        when: "is_changed(input, ['name', 'email', 'phone', 'values'])"
         call: mutate
         with:
           query: "'mutation($input: CustomerInput!) { done: customerUpdate(input: $input) { userErrors { message } } }'"
@@ -166,4 +166,5 @@ subscribes:
       city: "default(customer.billing.city, null)"
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

@@ -51,6 +51,10 @@ operations:
             variants: [{sku: $sku, price: $price, optionValues: [{optionName: "Title", name: "Default Title"}]}]}) {
             product { variants(first: 1) { nodes { legacyResourceId } } } userErrors { message } } }'
           variables: {handle: to_slug(input.sku), title: input.name, sku: input.sku, price: "string(default(input.price, 0))"}
+      extended:
+        when: "size(extra_values(input, null)) > 0"
+        call: change_item
+        with: "merge(input, {'id': steps.created.product.variants.nodes[0].legacyResourceId, 'changed': ['values']})"
     result: {id: "steps.created.product.variants.nodes[0].legacyResourceId"}
 
   change_item:
@@ -70,15 +74,19 @@ operations:
         when: "is_changed(input, sync_prices() ? ['sku', 'price'] : ['sku'])"
         call: mutate
         with:
-          query: >-
-            'mutation($product: ID!, $variant: ProductVariantsBulkInput!) {
-            done: productVariantsBulkUpdate(productId: $product, variants: [$variant]) { userErrors { message } } }'
+          query: shopify_variant_update()
           variables:
             product: steps.found.product.id
             variant:
               id: steps.found.id
               price?: "is_changed(input, ['price']) ? string(input.price) : null"
               inventoryItem?: "is_changed(input, ['sku']) ? changed_fields(input, {'sku': 'sku'}, '') : null"
+      extended:
+        when: "size(extra_values(input, null)) > 0"
+        call: mutate
+        with:
+          query: shopify_variant_update()
+          variables: {product: steps.found.product.id, variant: "merge(extra_values(input, null), {'id': steps.found.id})"}
       is_archived: {result: "default(input.archived, false)"}
       product:
         when: "is_changed(input, ['name', 'archived'])"
@@ -113,4 +121,5 @@ subscribes:
       name: item.name
       price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

@@ -43,7 +43,7 @@ operations:
       email?: input.email
       phone?: input.phone
       address?: "default(stripe_customer_values({}, input).address, null)"
-      "metadata[syncline_key]": input.key
+      metadata: stripe_customer_metadata(input)
     idempotency: header
     key_kept: 24h
     uncertain: resend
@@ -96,4 +96,5 @@ subscribes:
       city: "default(customer.billing.city, null)"
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

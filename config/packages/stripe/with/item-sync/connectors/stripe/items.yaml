@@ -36,7 +36,7 @@ operations:
     method: POST
     path: /v1/products
     headers: {Idempotency-Key: key}
-    form: {name: input.name, "metadata[sku]": input.sku}
+    form: {name: input.name, metadata: stripe_item_metadata(input)}
     idempotency: header
     key_kept: 24h
     uncertain: resend
@@ -55,5 +55,9 @@ subscribes:
     list: scan_items
     create: add_item
     operation: change_item
-    with: {sku: "default(item.sku, null)", name: item.name, archived: "default(item.archived, false)"}
+    with:
+      sku: "default(item.sku, null)"
+      name: item.name
+      archived: "default(item.archived, false)"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

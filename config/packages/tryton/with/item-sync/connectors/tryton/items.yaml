@@ -61,20 +61,22 @@ operations:
       category:
         when: "!has(input.tax_rate)"
         call: find_item_category
+      values:
+        result:
+          name: tryton_line(input.name)
+          type: "default(input.type, 'goods')"
+          salable: true
+          account_category: "coalesce(steps.kind.values.account_category, steps.category.id)"
+          default_uom: steps.kind.values.default_uom
+          sale_uom: steps.kind.values.default_uom
+          list_price: tryton_price(input)
+          products: "[['create', [{'suffix_code': input.sku}]]]"
       created:
         call: create_record
         with:
           model: "'product.template'"
           context: {company: steps.company.id}
-          values:
-            name: tryton_line(input.name)
-            type: "default(input.type, 'goods')"
-            salable: true
-            account_category: "coalesce(steps.kind.values.account_category, steps.category.id)"
-            default_uom: steps.kind.values.default_uom
-            sale_uom: steps.kind.values.default_uom
-            list_price: tryton_price(input)
-            products: "[['create', [{'suffix_code': input.sku}]]]"
+          values: "merge(extra_values(input, null), steps.values)"
           unique: "[['products', 'where', [['code', '=', input.sku], ['active', '=', true]]]]"
       variant: {call: search_records, with: {model: "'product.product'", domain: "[['template', '=', int(steps.created.id)]]", fields: "'id'"}}
     result: {id: "string(steps.variant.rows[0].id)"}
@@ -87,14 +89,14 @@ operations:
         with: {domain: "[['id', '=', int(input.id)]]"}
         expect:
           - {that: "size(result.rows) == 1", else: "'Tryton has no variant with the id ' + input.id"}
-          - that: "size(result.rows[0].template.products) == 1 || !is_changed(input, ['name', 'sku', 'tax_rate', 'type', 'unit'])"
+          - that: "size(result.rows[0].template.products) == 1 || !is_changed(input, ['name', 'sku', 'tax_rate', 'type', 'unit', 'values'])"
             else: "input.sku + ' is one of several variants that share this value in Tryton: change them there'"
       kind: {call: find_item_kind, with: input}
       written:
         call: call_method
         with:
           method: "'model.product.template.write'"
-          arguments: "[[steps.found.rows[0].template.id], merge(steps.kind.values, tryton_variant_values(steps.found.rows[0], input))]"
+          arguments: "[[steps.found.rows[0].template.id], merge(merge(extra_values(input, null), steps.kind.values), tryton_variant_values(steps.found.rows[0], input))]"
           context: {company: steps.found.company, _timestamp?: tryton_timestamps(input.revision)}
     result: {id: input.id}
 
@@ -194,4 +196,5 @@ subscribes:
       type: "default(item.type, null)"
       unit: "default(item.unit, null)"
       archived: "default(item.archived, false)"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

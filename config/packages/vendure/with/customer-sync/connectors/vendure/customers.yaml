@@ -51,7 +51,7 @@ operations:
       possible:
         expect: [{that: "default(input.email, '') != ''", else: "'a customer of Vendure needs an email address'"}]
       written:
-        when: "is_changed(input, ['name', 'email', 'phone'])"
+        when: "is_changed(input, ['name', 'email', 'phone', 'values'])"
         call: change
         with:
           query: "'mutation($input: UpdateCustomerInput!) { done: updateCustomer(input: $input) { __typename ... on ErrorResult { errorCode message } } }'"
@@ -140,4 +140,5 @@ subscribes:
       city: "default(customer.billing.city, null)"
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

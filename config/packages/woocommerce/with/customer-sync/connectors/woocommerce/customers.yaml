@@ -33,7 +33,7 @@ operations:
     steps:
       created:
         call: create_record
-        with: {kind: "'customers'", values: "woocommerce_customer_values(input, is_company(input))", unique: {email: input.email}}
+        with: {kind: "'customers'", values: "woocommerce_all_values(input, is_company(input))", unique: {email: input.email}}
     result: {id: steps.created.id, record: woocommerce_to_customer(steps.created.row)}
 
   change_customer:
@@ -42,7 +42,7 @@ operations:
       found: {when: "is_changed(input, ['name'])", call: read_record, with: {kind: "'customers'", id: input.id}}
       written:
         call: update_record
-        with: {kind: "'customers'", id: input.id, values: "woocommerce_customer_values(input, to_text(default(steps.found.row.billing.company, null)) != null)"}
+        with: {kind: "'customers'", id: input.id, values: "woocommerce_all_values(input, to_text(default(steps.found.row.billing.company, null)) != null)"}
     result: {id: input.id, record: woocommerce_to_customer(steps.written.row)}
 
   remove_customer:
@@ -73,4 +73,5 @@ subscribes:
       city: "default(customer.billing.city, null)"
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
+      values: "customer_values(default(customer.extra, {}))"
     id: result.id

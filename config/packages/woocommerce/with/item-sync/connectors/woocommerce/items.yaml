@@ -127,4 +127,5 @@ subscribes:
       name: item.name
       price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
+      values: "item_values(default(item.extra, {}))"
     id: result.id

@@ -33,7 +33,7 @@ operations:
   add_item:
     input: item_change
     steps:
-      created: {call: create_record, with: {kind: "'Items'", record: "xero_item({}, input)", unique: "xero_filter('Code', input.sku)"}}
+      created: {call: create_record, with: {kind: "'Items'", record: "merge(extra_values(input, ''), xero_item({}, input))", unique: "xero_filter('Code', input.sku)"}}
     result: {id: steps.created.row.ItemID, record: xero_to_item(steps.created.row)}
 
   change_item:
@@ -43,7 +43,7 @@ operations:
         call: read_item_row
         with: {id: input.id}
         expect: [{that: "result.row != null", else: "'Xero has no item with the id ' + input.id"}]
-      written: {call: update_record, with: {kind: "'Items'", record: "merge(xero_item(steps.found.row, input), {'ItemID': input.id})"}}
+      written: {call: update_record, with: {kind: "'Items'", record: "merge(merge(extra_values(input, ''), xero_item(steps.found.row, input)), {'ItemID': input.id})"}}
     result: {id: input.id, record: xero_to_item(steps.written.row)}
 
   remove_item:
@@ -69,6 +69,10 @@ subscribes:
     create: add_item
     operation: change_item
     delete: remove_item
-    with: {sku: "default(item.sku, null)", name: item.name, price: "sync_prices() ? default(item.price, null) : null"}
+    with:
+      sku: "default(item.sku, null)"
+      name: item.name
+      price: "sync_prices() ? default(item.price, null) : null"
+      values: "item_values(default(item.extra, {}))"
     id: result.id
     cuts: {name: 50}

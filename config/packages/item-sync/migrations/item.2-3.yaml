@@ -1,7 +1,7 @@
 # Each item keeps its state and its data, and no system is called.
 
 process: item
-from: 1
-to: 2
+from: 2
+to: 3
 same: [new, changing, ready]
 pending: carry

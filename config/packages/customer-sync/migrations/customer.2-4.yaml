@@ -2,6 +2,6 @@
 
 process: customer
 from: 2
-to: 3
+to: 4
 same: [new, changing, ready]
 pending: carry

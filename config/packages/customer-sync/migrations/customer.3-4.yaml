@@ -1,0 +1,7 @@
+# Each customer keeps its state and its data, and no system is called.
+
+process: customer
+from: 3
+to: 4
+same: [new, changing, ready]
+pending: carry
