@@ -2,6 +2,8 @@
 //! Knows nothing of entities at work.
 
 pub mod blobs;
+#[doc(hidden)]
+pub mod braces;
 pub mod clock;
 pub mod codec;
 pub mod config;

@@ -221,10 +221,12 @@ fn list_credentials(auth: &ConnectorAuth) -> Vec<&Setting> {
         }
         ConnectorAuth::ApiKey { value: key, .. } | ConnectorAuth::Bearer { token: key } => vec![key],
         ConnectorAuth::ClientCredentials { client, .. } | ConnectorAuth::JwtBearer { client, .. } => {
-            std::iter::once(&client.client_id).chain(&client.client_secret).collect()
+            let parameters = client.parameters.iter().map(|(_, value)| value);
+            std::iter::once(&client.client_id).chain(&client.client_secret).chain(parameters).collect()
         }
         ConnectorAuth::Oauth1 { secrets, .. } => secrets.iter().collect(),
         ConnectorAuth::Aws { keys, .. } => keys.iter().collect(),
+        ConnectorAuth::Hmac(rule) => rule.key_id.iter().chain([&rule.secret]).collect(),
         _ => Vec::new(),
     }
 }

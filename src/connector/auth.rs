@@ -3,6 +3,7 @@
 pub(crate) mod aws;
 pub mod connection;
 pub(crate) mod digest;
+pub(crate) mod hmac;
 pub(crate) mod jwt;
 pub mod login;
 pub(crate) mod oauth1;
@@ -34,6 +35,7 @@ use crate::http::wire::{ClientIdentity, Wire, WireError, WireRequest, WireRespon
 use aws::AwsSigner;
 use connection::{ConnectionStore, PersonGrant};
 use digest::DigestChallenge;
+use hmac::HmacSigner;
 use login::Login;
 use oauth1::OauthSigner;
 use seal::random;
@@ -78,6 +80,8 @@ pub(crate) enum AuthScheme {
     Oauth1(Box<OauthSigner>),
     /// A signature of each request.
     Aws(Box<AwsSigner>),
+    /// A signature of each request.
+    Hmac(Box<HmacSigner>),
     /// A signature of each request, with credentials that are fetched like a token.
     AwsRole(Box<RoleClient>),
     /// User name and password, which answer the system's question.
@@ -377,6 +381,7 @@ impl ConnectorCredentials {
         let signed = match &*self.scheme.share() {
             AuthScheme::Oauth1(signer) => signer.sign(request, &nonce(), clock.now()),
             AuthScheme::Aws(signer) => signer.sign(request, clock.now()),
+            AuthScheme::Hmac(signer) => signer.sign(request, &hex::encode(random::<16>()), clock.now()),
             AuthScheme::Digest(username, password) => match &mut self.cache.lock().await.challenge {
                 Some(challenge) => challenge.sign((username, password), request, &nonce()),
                 // The system refuses, and asks its question with that.
@@ -399,9 +404,11 @@ impl ConnectorCredentials {
     ) -> Result<(Option<Arc<AccessToken>>, u64), WireError> {
         let scheme = self.scheme.share();
         match &*scheme {
-            AuthScheme::None | AuthScheme::Oauth1(_) | AuthScheme::Aws(_) | AuthScheme::Digest(..) => {
-                Ok((None, 0))
-            }
+            AuthScheme::None
+            | AuthScheme::Oauth1(_)
+            | AuthScheme::Aws(_)
+            | AuthScheme::Hmac(_)
+            | AuthScheme::Digest(..) => Ok((None, 0)),
             AuthScheme::Fixed(name, value) => {
                 headers.insert(name.clone(), value.clone());
                 Ok((None, 0))

@@ -16,7 +16,7 @@ use crate::auth::connection::ConnectionStore;
 use crate::auth::{ConnectorCredentials, TokenNumber, to_sensitive_header};
 use crate::contract::content::CallContent;
 use crate::contract::template::{RelativeRequest, mark_structured};
-use crate::contract::{BodyTemplate, ConnectorDef, OperationDef, RequestTemplate};
+use crate::contract::{BodyTemplate, ConnectorAuth, ConnectorDef, OperationDef, RequestTemplate};
 use crate::http::blobs::{IN_MEMORY_MAX, RequestBlobs, load_base64};
 use crate::http::wire::{Wire, WireError, WireRequest, WireResponse};
 use crate::protocol::{
@@ -207,7 +207,9 @@ impl ConnectorClient {
         blobs: RequestBlobs,
         is_message: bool,
     ) -> Result<Option<Box<RequestBlobs>>, RequestError> {
-        if self.base.starts_with("http") && !is_message && self.contract.auth.aws_service().is_none() {
+        let auth = &self.contract.auth;
+        let signs_body = auth.aws_service().is_some() || matches!(auth, ConnectorAuth::Hmac(_));
+        if self.base.starts_with("http") && !is_message && !signs_body {
             blobs.check().await?;
             built.headers.insert(CONTENT_LENGTH, HeaderValue::from(built.body.len() + blobs.size()));
             return Ok(Some(Box::new(blobs)));

@@ -41,6 +41,8 @@ use syncline_model::value::Value;
 
 use crate::api_end::ApiVersion;
 pub use crate::auth::CredentialStyle;
+#[doc(hidden)]
+pub use crate::auth::hmac::HmacRule;
 pub use crate::auth::jwt::JwtAlgorithm;
 pub use crate::auth::oauth1::OauthHash;
 pub use crate::auth::session::{LASTS_DEFAULT, SessionRule};
@@ -281,6 +283,9 @@ pub enum ConnectorAuth {
     },
     /// SSH, for SFTP.
     Ssh(Box<SshSignIn>),
+    /// An HMAC of each request.
+    #[doc(hidden)]
+    Hmac(Box<HmacRule>),
 }
 
 /// A role of AWS that is assumed with a token from a file.

@@ -8,6 +8,7 @@ use syncline_model::value::Value;
 
 use crate::auth::aws::AwsSigner;
 use crate::auth::connection::PersonGrant;
+use crate::auth::hmac::{HmacRule, HmacSigner};
 use crate::auth::jwt::AssertionSigner;
 use crate::auth::login::{Login, SshCredentials};
 use crate::auth::oauth1::OauthSigner;
@@ -198,7 +199,17 @@ impl Resolution<'_> {
                 Some(AuthScheme::Digest(username?, self.look_up("auth.password", password)?))
             }
             ConnectorAuth::Ssh(sign_in) => self.resolve_ssh(sign_in),
+            ConnectorAuth::Hmac(rule) => self.resolve_hmac(rule),
         }
+    }
+
+    fn resolve_hmac(&mut self, rule: &HmacRule) -> Option<AuthScheme> {
+        let secret = self.look_up("auth.secret", &rule.secret);
+        let key_id =
+            rule.key_id.as_ref().map_or_else(|| Some("".into()), |id| self.look_up("auth.key_id", id));
+        let signer = HmacSigner::new(rule, &secret?, key_id?);
+        let signer = signer.map_err(|why| self.add_problem(&format!("auth.secret {why}"))).ok()?;
+        Some(AuthScheme::Hmac(Box::new(signer)))
     }
 
     fn resolve_role(&mut self, identity: &WebIdentity, base: Option<&str>) -> Option<AuthScheme> {

@@ -68,7 +68,7 @@ pub use secrets::Secret;
 pub(crate) use secrets::{KeyMaterial, KeyPurpose, SourceKey};
 use signature::{Buffer, SignatureCandidate, decode, decode_any, for_each_candidate};
 pub(crate) use signature::{Pattern, SignaturePlace, encode};
-pub(crate) use template::{TemplatePiece, split_template};
+
 pub(crate) use timestamp::TimestampPlace;
 
 /// Maximum number of signatures in one request; no vendor sends more than 100.

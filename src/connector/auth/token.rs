@@ -126,6 +126,8 @@ impl TokenClient {
         match &self.proof {
             // The assertion identifies the client.
             ClientProof::Public if self.bearer.is_some() => {}
+            // The scheme `login` has no client, and sends only its parameters.
+            ClientProof::Public if id.is_empty() => form.clear(),
             ClientProof::Public => form.push(("client_id", id)),
             ClientProof::Assertion(_) => form.extend([
                 ("client_id", id),

@@ -147,6 +147,26 @@ pub static AUTH: KeyTable = KeyTable {
             Key::mandatory("username", ""),
             Key::mandatory("password", ""),
         ]),
+        Key::group("for `hmac`", "each request is [signed](connectors.md#signed-requests)").members(&[
+            Key::mandatory("secret", ""),
+            Key::mandatory("signed", "the text that is signed, with fields in braces"),
+            Key::mandatory("sends", "templates by name").members(&[
+                Key::optional("headers", ""),
+                Key::optional("query", ""),
+            ]),
+            Key::optional("key_id", "the system's name for the secret"),
+            Key::optional("algorithm", "`sha1`, `sha256` (default), `sha384`, `sha512`"),
+            Key::optional("secret_encoding", "`utf8` (default), `base64`, `hex`"),
+            Key::optional("encoding", "of the signature: `hex` (default), `base64`, `base64url`"),
+            Key::optional("unit", "of the time: `s` (default), `ms`, `rfc3339`, `http_date`"),
+        ]),
+        Key::group("for `login`", "[a request of the system's own](connectors.md#signing-in-with-a-password) gives the token").members(&[
+            Key::mandatory("token_url", ""),
+            Key::mandatory("parameters", ""),
+            Key::optional("token_request", "`json` by default"),
+            Key::optional("token_at", ""),
+            Key::optional("token_header", ""),
+        ]),
         Key::group("for `ssh`", "SFTP").members(&[
             Key::mandatory("username", ""),
             Key::optional("password", ""),

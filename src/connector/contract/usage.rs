@@ -31,7 +31,9 @@ impl ConnectorAuth {
             }
             Self::Aws { .. } | Self::AwsRole(_) => LoginKind::Aws,
             Self::Ssh(_) => LoginKind::Ssh,
-            Self::ApiKey { .. } | Self::Oauth1 { .. } | Self::Digest { .. } => LoginKind::Http,
+            Self::ApiKey { .. } | Self::Oauth1 { .. } | Self::Digest { .. } | Self::Hmac(_) => {
+                LoginKind::Http
+            }
         })
     }
 }

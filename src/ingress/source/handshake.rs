@@ -11,6 +11,7 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde::{Deserialize, Deserializer};
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
+use syncline_base::braces::{TemplatePiece, split_template};
 use syncline_formats::{BodyFormat, FormatKind};
 use syncline_model::value::Value;
 
@@ -19,7 +20,7 @@ mod named;
 pub(crate) use named::{NamedHandshake, SOAP_ACK};
 
 use crate::identify::pointer::Pointer;
-use crate::verify::{AllowedAddress, TemplatePiece, Verifier, split_template};
+use crate::verify::{AllowedAddress, Verifier};
 
 /// Maximum length of a body that is read for a handshake, in bytes.
 const BODY_MAX: usize = 16 << 10;

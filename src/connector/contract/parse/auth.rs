@@ -1,5 +1,7 @@
 //! Parses `auth:`: how a connector signs in.
 
+mod hmac;
+
 use std::time::Duration;
 
 use http::header::HeaderName;
@@ -31,10 +33,12 @@ enum SchemeWord {
     Oauth1,
     Aws,
     Digest,
+    Hmac,
+    Login,
     Ssh,
 }
 
-const SCHEMES: [(&str, SchemeWord); 12] = [
+const SCHEMES: [(&str, SchemeWord); 14] = [
     ("none", SchemeWord::None),
     ("basic", SchemeWord::Basic),
     ("api_key", SchemeWord::ApiKey),
@@ -46,6 +50,8 @@ const SCHEMES: [(&str, SchemeWord); 12] = [
     ("oauth1", SchemeWord::Oauth1),
     ("aws_sigv4", SchemeWord::Aws),
     ("digest", SchemeWord::Digest),
+    ("hmac", SchemeWord::Hmac),
+    ("login", SchemeWord::Login),
     ("ssh", SchemeWord::Ssh),
 ];
 
@@ -83,6 +89,7 @@ impl ParsedAuth {
                     | ConnectorAuth::Aws { .. }
                     | ConnectorAuth::AwsRole(_)
                     | ConnectorAuth::Digest { .. }
+                    | ConnectorAuth::Hmac(_)
             )
         )
     }
@@ -180,6 +187,8 @@ impl AuthParser<'_> {
                     .zip(password)
                     .map(|(username, password)| ConnectorAuth::Digest { username, password })
             }
+            SchemeWord::Hmac => self.parse_hmac().map(|rule| ConnectorAuth::Hmac(Box::new(rule))),
+            SchemeWord::Login => self.parse_login(),
             SchemeWord::Ssh => self.parse_ssh(),
         }
     }
@@ -331,13 +340,34 @@ impl AuthParser<'_> {
         };
         let is_given = client_secret.is_some();
         let client_secret = client_secret.and_then(|item| parse_setting(&item, secrecy));
-        let token_url = self.parse_url("token_url");
         let styles = [("body", CredentialStyle::Body), ("basic", CredentialStyle::Basic)];
         let style =
             self.fields.optional_choice("style", &styles).map(|style| style.value).unwrap_or_default();
+        let request = self.parse_token_request(false);
+        if (is_given && client_secret.is_none()) || assertion == Some(None) {
+            return None;
+        }
+        Some(OauthClient {
+            client_id: client_id?,
+            client_secret: if needs_secret { Some(client_secret?) } else { client_secret },
+            assertion: assertion.flatten(),
+            style,
+            ..request?
+        })
+    }
+
+    /// Parses a sign-in that is no OAuth: a request with only its `parameters`, such as an email address and a password.
+    fn parse_login(&mut self) -> Option<ConnectorAuth> {
+        self.fields.require("parameters");
+        self.parse_token_request(true).map(|client| ConnectorAuth::ClientCredentials { client, scope: None })
+    }
+
+    /// Parses the address, the parameters and the answer of a request for a token. Its client has an empty id.
+    fn parse_token_request(&mut self, is_json_usual: bool) -> Option<OauthClient> {
+        let (token_url, secrecy) = (self.parse_url("token_url"), self.secrecy());
         let formats = [("form", false), ("json", true)];
         let sends_json =
-            self.fields.optional_choice("token_request", &formats).is_some_and(|json| json.value);
+            self.fields.optional_choice("token_request", &formats).map_or(is_json_usual, |json| json.value);
         let token_at = self.fields.optional_text("token_at").map(|text| text.value);
         let token_header = self
             .fields
@@ -349,15 +379,12 @@ impl AuthParser<'_> {
             Some((name.value, parse_setting(&item, secrecy)?))
         });
         let parameters = parameters.collect();
-        if (is_given && client_secret.is_none()) || assertion == Some(None) {
-            return None;
-        }
         Some(OauthClient {
             token_url: token_url?,
-            client_id: client_id?,
-            client_secret: if needs_secret { Some(client_secret?) } else { client_secret },
-            assertion: assertion.flatten(),
-            style,
+            client_id: Setting::Plain(String::new()),
+            client_secret: None,
+            assertion: None,
+            style: CredentialStyle::default(),
             sends_json,
             token_at,
             token_header,
