@@ -250,7 +250,11 @@ impl ProcessParser {
         };
         let keep = self.parse_assignments(fields.optional_entries("keep"));
         let undo = fields.optional_text("undo").map(|undo| undo.value.into());
-        let ways = [("exception", FailurePath::Exception), ("ignore", FailurePath::Ignore)];
+        let ways = [
+            ("transition", FailurePath::Transition),
+            ("exception", FailurePath::Exception),
+            ("ignore", FailurePath::Ignore),
+        ];
         let failure =
             fields.optional_choice("failure", &ways).map_or(FailurePath::Transition, |way| way.value);
         let when = fields.optional("when").and_then(|item| self.parse_guard(&item));

@@ -336,6 +336,11 @@ impl<'a> CaseRunner<'a> {
                 [("verdict", Verdict::Applied.word()), ("status", "")].map(|(k, v)| (k, Value::from(v))),
             ));
         }
+        let is_plain = self.process.effects.get(name).is_some_and(|def| def.role.is_none());
+        let list_reads = || crate::process::check::list_result_reads(self.process, name);
+        if answer.is_none() && is_plain && list_reads().is_some_and(|reads| reads.is_empty()) {
+            return Ok(Value::Map(Arc::default()));
+        }
         answer.map(to_value).ok_or_else(|| format!("nothing answers effect `{name}`: add it under `answers`"))
     }
 

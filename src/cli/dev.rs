@@ -83,8 +83,8 @@ fn check(files: &Files, directory: &Path, out: Printer) -> Result<Option<Integra
     Ok(checked.integration)
 }
 
-/// Starts a node. If a process has changed without a new version, its instances cannot continue, so the store is recreated. Its sign-ins are kept
-/// in `sign_ins` until a node runs again.
+/// Starts a node. If a process has changed without a new version, its records go on with the new text. If they cannot, the store is
+/// recreated, and its sign-ins are kept in `sign_ins` until a node runs again.
 async fn start_anew(
     settings: &Settings,
     integration: Integration,
@@ -95,6 +95,11 @@ async fn start_anew(
         Err(error) if error.is_changed_process() => {
             let again = integration::read(files, "").integration;
             let again = again.ok_or_else(|| CliError::internal("the integration has mistakes now"))?;
+            let machine = Machine::open(settings).await.map_err(|error| to_failure(&error))?;
+            if machine.adopt_edits(&again).await.map_err(|error| to_failure(&error))? {
+                note("A process has changed without a new version: its records go on with the new text.");
+                return start(settings, again).await.map_err(|error| to_failure(&error));
+            }
             if sign_ins.is_none() {
                 let machine = Machine::open(settings).await.map_err(|error| to_failure(&error))?;
                 *sign_ins = Some(machine.save_sign_ins(&again).await.map_err(|error| to_failure(&error))?);
@@ -102,7 +107,7 @@ async fn start_anew(
             std::fs::remove_dir_all(&settings.node.data_dir)
                 .map_err(|error| CliError::internal(format!("cannot delete the store: {error}")))?;
             note(
-                "A process has changed without a new version: its records are gone, and the store is empty again. Sign-ins are kept.",
+                "A process has lost a state, a field or an effect: all records are gone, and the store is empty again. Sign-ins are kept.",
             );
             start(settings, again).await.map_err(|error| to_failure(&error))
         }

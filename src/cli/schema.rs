@@ -10,12 +10,15 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 use syncline_actors::process::keys::PROCESS;
-use syncline_connector::contract::keys::CONNECTOR;
+use syncline_actors::rehearse::cases::keys::TEST_FILE;
+use syncline_connector::contract::keys::{CONNECTOR, EXTENSION};
 use syncline_ingress::keys::SOURCE;
+use syncline_ingress::preset::Presets;
 use syncline_integration::packages::keys::MANIFEST;
-use syncline_integration::read_files;
 use syncline_integration::suite::keys::CONNECTOR_TESTS;
+use syncline_integration::{Files, read_files};
 use syncline_model::definitions::keys::{FUNCTIONS, TYPES};
+use syncline_model::document::Reader;
 
 use super::output::Printer;
 use super::{CliError, config_dir};
@@ -66,9 +69,10 @@ pub(super) fn write_all(directory: &Path) -> Result<Vec<String>, CliError> {
     // A folder that is no integration yet gets the schema of the built-in packages.
     let files = read_files(&directory.with_file_name(".")).unwrap_or_default();
     for (name, schema) in [
-        ("process", json::build_schema(&PROCESS)),
-        ("source", json::build_schema(&SOURCE)),
-        ("connector", json::build_schema(&CONNECTOR)),
+        ("process", build_process_schema()),
+        ("process-test", json::build_schema(&TEST_FILE)),
+        ("source", build_source_schema(&files)),
+        ("connector", build_connector_schema()),
         ("connector-test", json::build_schema(&CONNECTOR_TESTS)),
         ("company", packages::build_company_schema(&files)),
         ("package", json::build_schema(&MANIFEST)),
@@ -81,6 +85,31 @@ pub(super) fn write_all(directory: &Path) -> Result<Vec<String>, CliError> {
         written.push(path.display().to_string());
     }
     Ok(written)
+}
+
+fn build_process_schema() -> Value {
+    let mut schema = json::build_schema(&PROCESS);
+    json::limit_words(&mut schema, "failure", &["transition", "exception", "ignore"]);
+    schema
+}
+
+/// Returns the schema of a source, with the built-in presets and those among `files`.
+fn build_source_schema(files: &Files) -> Value {
+    let (mut schema, mut presets) = (json::build_schema(&SOURCE), Presets::builtin());
+    for (name, text) in files.iter().filter(|(name, _)| name.contains("sources/presets/")) {
+        presets.read(name, text, &Reader::default());
+    }
+    schema["properties"]["preset"]["enum"] = presets.names().collect();
+    schema
+}
+
+/// Returns the schema of the files in `connectors/`: a connector, or a file that extends one.
+fn build_connector_schema() -> Value {
+    let mut schema = json::build_either(("extends", &EXTENSION), &CONNECTOR);
+    json::limit_words(&mut schema, "idempotency", &["header", "natural", "harmless", "read", "none"]);
+    json::limit_words(&mut schema, "uncertain", &["probe", "resend", "hold"]);
+    json::limit_words(&mut schema, "deleted", &["ask", "follow", "recreate", "unlink"]);
+    schema
 }
 
 fn build_types_schema() -> Value {

@@ -128,6 +128,21 @@ pub fn read_files(directory: &Path) -> Result<Files, Error> {
     Err(Error::Empty(directory.to_owned()))
 }
 
+/// Reads the user's own packages, also if `company.yaml` names none yet. Any other content of that folder is left out.
+///
+/// # Errors
+/// If a file cannot be read.
+#[doc(hidden)]
+pub fn read_own_packages(directory: &Path) -> Result<Files, Error> {
+    let mut files = Files::new();
+    for entry in std::fs::read_dir(directory.join(OWN)).into_iter().flatten().flatten() {
+        if entry.path().join("package.yaml").is_file() {
+            collect(&entry.path(), &format!("{OWN}/{}", entry.file_name().to_string_lossy()), &mut files)?;
+        }
+    }
+    Ok(files)
+}
+
 fn names_packages(files: &Files) -> bool {
     files.get(COMPANY).is_some_and(|text| has_key(text, "uses") || has_key(text, "systems"))
 }

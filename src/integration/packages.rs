@@ -48,6 +48,8 @@ pub use senders::{SendingSystem, compare_senders, find_twin_senders};
 pub(crate) use settings::check_settings;
 pub(crate) use tie_out::complete_plans;
 
+#[doc(hidden)]
+pub use crate::files::read_own_packages;
 pub use crate::files::{COMPANY, EARLIER, LOCK, OWN, UNPACKED, is_packaged};
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use syncline_model::document::{ParsedDocuments, Place, Problem, Problems, sugges
 
 use crate::Integration;
 use crate::environment::ENVIRONMENTS;
-use crate::files::{COMPANY, Files, PARTS, VIEWS, hash_files, is_read, is_table, list_endings};
+use crate::files::{COMPANY, Files, OWN, PARTS, VIEWS, hash_files, is_read, is_table, list_endings};
 use crate::loader::load_files;
 
 /// Loads the files as if their endings were in lower case. If the integration only loads without those that are not, they are left out.
@@ -95,6 +95,17 @@ pub(crate) fn find_lost_characters(files: &Files, named: &dyn Fn(&str) -> String
 /// Warns of files and folders that seem to belong to the integration in `directory`, and are not read.
 pub(crate) fn find_unread_files(directory: &Path, texts: &Files) -> Vec<Problem> {
     let mut found = Vec::new();
+    for name in list_names(&directory.join(OWN)) {
+        let manifest = format!("{OWN}/{name}/package.yaml");
+        if directory.join(&manifest).is_file() && !texts.keys().any(|read| read.ends_with(&manifest)) {
+            let message = format!("package `{name}` is not read, because {COMPANY} does not name it");
+            found.push(warn(
+                &directory.join(manifest).to_string_lossy(),
+                message,
+                &format!("run `syncline add {name}`"),
+            ));
+        }
+    }
     let mut add = |name: &str, fix: String| {
         found.push(warn(
             &directory.join(name).to_string_lossy(),

@@ -421,6 +421,11 @@ pub trait EntityStore: std::fmt::Debug + Send + Sync + 'static {
     /// Stores a process definition before its first use. The text of a version never changes: a different one is refused with
     /// [`Error::Open`].
     async fn keep_definition(&self, kind: &str, version: u32, text: &str) -> Result<(), Error>;
+    /// Replaces the text of a version, for a node in development. Returns false if the store cannot, because others may rely on that text.
+    #[doc(hidden)]
+    async fn replace_definition(&self, _kind: &str, _version: u32, _text: &str) -> Result<bool, Error> {
+        Ok(false)
+    }
 }
 
 /// The store as the outbox uses it: the effects that wait to be sent, the progress of their attempts, and this node's share of a connector's

@@ -431,6 +431,15 @@ impl EntityStore for Redb {
         let (kind, text) = (kind.to_owned(), text.to_owned());
         self.write(text.len(), move |tables| apply::keep_definition(tables, &kind, version, &text)).await
     }
+
+    async fn replace_definition(&self, kind: &str, version: u32, text: &str) -> Result<bool, Error> {
+        let (key, text) = (crate::keys::definition(kind, version), text.to_owned());
+        self.write(text.len(), move |tables| {
+            tables.put(TableName::Definitions, &key, text.as_bytes());
+            Ok(true)
+        })
+        .await
+    }
 }
 
 #[async_trait]

@@ -51,6 +51,7 @@ mod access;
 pub(crate) mod archive;
 mod background;
 mod config;
+mod edited;
 mod hints;
 mod join;
 mod labels;

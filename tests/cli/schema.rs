@@ -63,12 +63,16 @@ fn editors_accept_the_files_of_every_package() {
         ("functions", "functions/", ""),
         ("types", "types/", ""),
         ("connector-test", "connectors/", ".test.yaml"),
+        ("connector", "connectors/", ""),
+        ("process-test", "processes/", ".test.yaml"),
     ] {
         let (schema, mut count) = (load_schema(&copy, kind), 0);
         for (name, package) in list_packages() {
-            for (path, text) in
-                package.files.iter().filter(|(path, _)| path.contains(folder) && path.ends_with(ending))
-            {
+            for (path, text) in package.files.iter().filter(|(path, _)| {
+                path.contains(folder)
+                    && path.ends_with(ending)
+                    && (!ending.is_empty() || !path.ends_with(".test.yaml"))
+            }) {
                 let mut file = parse(text);
                 assert_eq!(
                     schema.validate(&file).map_err(|error| error.to_string()),
@@ -110,5 +114,22 @@ fn editors_know_the_settings_extra_fields_and_hooks_of_each_package() {
     ] {
         assert!(schema.is_valid(&parse(text)), "{text}");
         assert!(!schema.is_valid(&parse(&text.replace(right, wrong))), "{text}");
+    }
+}
+
+#[test]
+fn editors_mark_a_misspelt_word() {
+    let copy = Copy::of(SMALL);
+    syncline(["schema", copy.path()]).run().assert_exit_code(0);
+    for (kind, file, pointer, right, wrong) in [
+        ("process", "processes/request.yaml", "/effects/open_ticket/failure", "ignore", "ignor"),
+        ("source", "sources/website.yaml", "/preset", "github", "githb"),
+        ("connector", "connectors/desk.yaml", "/operations/create_ticket/idempotency", "natural", "naturel"),
+    ] {
+        let (schema, mut file) = (load_schema(&copy, kind), read(&copy.file(file)));
+        for word in [right, wrong] {
+            *file.pointer_mut(pointer).unwrap() = word.into();
+            assert_eq!(schema.is_valid(&file), word == right, "{word}");
+        }
     }
 }

@@ -53,6 +53,10 @@ fn parse_anew(source: &str) -> Result<(IdedExpr, SourceInfo), ExprError> {
 /// Converts the parser's first error to one line, without its drawing.
 fn syntax_error(source: &str, errors: &cel::ParseErrors) -> ExprError {
     let said = errors.to_string();
+    if said.contains("token recognition error") && has_break_in_quotes(source) {
+        let error = ExprError::new("a text in quotes has a line break, or lacks its closing quote");
+        return error.with_hint(r"in YAML's double quotes, `\n` is a real line break: write `\\n` there");
+    }
     let first = said.lines().find(|line| !line.trim().is_empty()).unwrap_or("it cannot be read");
     let first = first.trim_start_matches("ERROR: ").trim_start_matches("<input>:");
     let error =
@@ -61,4 +65,9 @@ fn syntax_error(source: &str, errors: &cel::ParseErrors) -> ExprError {
         return error.with_hint("to compare, write `==`");
     }
     error.with_hint("text goes in single quotes: 'like this'")
+}
+
+fn has_break_in_quotes(source: &str) -> bool {
+    let is_open = |line: &str| line.replace("\\'", "").matches('\'').count() % 2 == 1;
+    source.trim_end().contains('\n') && source.lines().any(is_open)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::Serialize;
-use syncline_integration::packages::{COMPANY, PackageInUse, PackageKind, is_packaged};
+use syncline_integration::packages::{COMPANY, PackageInUse, PackageKind, is_packaged, read_own_packages};
 use syncline_integration::{Error, read_files};
 
 use super::convert::list_copied_templates;
@@ -89,6 +89,11 @@ pub(in crate::cli) fn add_packages(
             &message,
             "run `syncline update` first, or copy a system with `syncline connectors add`",
         ));
+    }
+    if !choice.names.is_empty() {
+        // They are not read until company.yaml names a package.
+        let own = read_own_packages(&draft.directory).map_err(|error| CliError::input(error.to_string()))?;
+        draft.files.extend(own);
     }
     draft.repair()?;
     let roles = choice.apply(&mut draft)?;

@@ -239,7 +239,12 @@ impl FolderDraft {
     pub(in crate::cli) fn commit(&self) -> Result<Vec<String>, CliError> {
         let mut changes = self.others.clone();
         for name in list_changed_files(&self.before, &self.files) {
-            changes.insert(name.to_owned(), self.files.get(name).cloned().map(String::into_bytes));
+            let content = self.files.get(name).cloned().map(String::into_bytes);
+            // An own package may be on disk without having been read.
+            if self.before.contains_key(name) || !name.starts_with(OWN) || !self.directory.join(name).exists()
+            {
+                changes.insert(name.to_owned(), content);
+            }
         }
         let Some(writer) = self.writer.as_ref().filter(|_| !changes.is_empty()) else {
             return Ok(Vec::new());

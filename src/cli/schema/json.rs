@@ -14,6 +14,26 @@ pub(super) fn build_schema(table: &KeyTable) -> Value {
     root
 }
 
+/// Returns the schema of a file that has the keys of `marked` if it has `key`, and else those of `usual`.
+pub(super) fn build_either((key, marked): (&str, &KeyTable), usual: &KeyTable) -> Value {
+    let mut definitions = Map::new();
+    let (marked, usual) = (define_table(marked, &mut definitions), define_table(usual, &mut definitions));
+    let draft = "https://json-schema.org/draft/2020-12/schema";
+    json!({"$schema": draft, "if": {"required": [key]}, "then": marked, "else": usual, "$defs": definitions})
+}
+
+/// Allows only these words for each key of this name.
+pub(super) fn limit_words(schema: &mut Value, key: &str, words: &[&str]) {
+    if let Some(found) = schema.get_mut("properties").and_then(|all| all.get_mut(key)) {
+        found["enum"] = json!(words);
+    }
+    match schema {
+        Value::Object(parts) => parts.values_mut().for_each(|part| limit_words(part, key, words)),
+        Value::Array(parts) => parts.iter_mut().for_each(|part| limit_words(part, key, words)),
+        _ => {}
+    }
+}
+
 /// Returns a reference to a table in `$defs`, and adds its definition if it is not there yet.
 fn define_table(table: &KeyTable, definitions: &mut Definitions) -> Value {
     let name: String = table.title.chars().filter(char::is_ascii_alphabetic).collect();

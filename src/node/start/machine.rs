@@ -119,6 +119,18 @@ impl Machine {
         Ok(deployment::has_run(&self.journal, &settings.node.name, deployment).await?)
     }
 
+    /// Stores the texts of the processes that were edited without a new version, for `run --dev`, and closes the store. Returns false
+    /// if records could not go on with one of them, because it has lost a state, a field or an effect.
+    ///
+    /// # Errors
+    /// If the store cannot be read or written.
+    #[doc(hidden)]
+    pub async fn adopt_edits(self, integration: &Integration) -> Result<bool, Error> {
+        let adopted = super::edited::adopt(&self.journal, &integration.catalog).await;
+        self.journal.close().await?;
+        Ok(adopted?)
+    }
+
     /// Reads the sign-ins to the systems of `integration`, and closes the store.
     ///
     /// # Errors
