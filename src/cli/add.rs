@@ -57,10 +57,7 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         name.starts_with("connectors/")
             || !std::fs::read(directory.join(name)).is_ok_and(|old| old == text.as_bytes())
     });
-    if let Some(name) = files.keys().find(|name| directory.join(name).exists()) {
-        let message = format!("{} exists already; nothing was written", directory.join(name).display());
-        return Err(CliError::input(message).fix("delete it first, or leave out its name"));
-    }
+    refuse_existing(directory, &files, "delete it first, or leave out its name")?;
     let mut changes = list_originals(&copied, directory)?;
     if !packages.is_empty() {
         let mut draft = FolderDraft::open(directory, true)?;
@@ -97,11 +94,22 @@ fn has_packages(directory: &Path) -> bool {
     integration::read_files(directory).is_ok_and(|files| is_packaged(&files))
 }
 
-fn to_changes(files: &Files) -> FileChanges {
+pub(super) fn refuse_existing(directory: &Path, files: &Files, fix: &str) -> Result<(), CliError> {
+    let Some(path) = files.keys().map(|name| directory.join(name)).find(|path| path.exists()) else {
+        return Ok(());
+    };
+    Err(CliError::input(format!("{} exists already; nothing was written", path.display())).fix(fix))
+}
+
+pub(super) fn to_changes(files: &Files) -> FileChanges {
     files.iter().map(|(name, text)| (name.clone(), Some(text.clone().into_bytes()))).collect()
 }
 
-fn write_changes(writer: &FolderWriter, directory: &Path, changes: &FileChanges) -> Result<(), CliError> {
+pub(super) fn write_changes(
+    writer: &FolderWriter,
+    directory: &Path,
+    changes: &FileChanges,
+) -> Result<(), CliError> {
     let before = integration::read_files(directory).unwrap_or_default();
     writer
         .write(&before, changes)

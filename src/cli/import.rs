@@ -3,10 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
+use syncline_integration::Files;
 use syncline_integration::import::{ApiDescription, ApiOperation, ConnectorNames, ImportError};
 
 use super::CliError;
+use super::add::{refuse_existing, to_changes, write_changes};
 use super::output::{Printer, note};
+use super::packages::draft::lock_folder;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -19,7 +22,7 @@ Examples:
   syncline connectors import accounting.wsdl
 
   syncline connectors import openapi.yaml --name books \\
-      --operations createInvoice,getInvoice > config/connectors/books.yaml";
+      --operations createInvoice,getInvoice --config-dir config";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -38,9 +41,12 @@ pub(super) struct Args {
     /// The team that is told when the system does not work.
     #[arg(long, default_value = "integration")]
     team: String,
-    /// The address of the API. Default: the one in the description.
+    /// The address of the API. Default: the one in the description. If that has only a path, the path is added.
     #[arg(long, value_name = "URL")]
     base_url: Option<String>,
+    /// Write the connector and its first test cases into this integration. Default: print the connector.
+    #[arg(long, value_name = "DIR", requires = "operations")]
+    config_dir: Option<PathBuf>,
     /// Accept only a WSDL. Default: the kind of description is detected.
     #[arg(long)]
     wsdl: bool,
@@ -67,15 +73,33 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     let stem = args.file.file_stem().map(|stem| stem.to_string_lossy().into_owned());
     let name = args.name.clone().or(stem).unwrap_or_default().to_lowercase().replace(['-', '.', ' '], "_");
     let names = ConnectorNames { name, team: args.team.clone() };
-    let written = description.to_connector(&names, &args.operations).map_err(|error| to_failure(&error))?;
+    let (written, test) =
+        description.to_files(&names, &args.operations).map_err(|error| to_failure(&error))?;
+    if let Some(directory) = &args.config_dir {
+        let files = [("yaml", Some(written)), ("test.yaml", test)].into_iter();
+        let files =
+            files.filter_map(|(ending, text)| Some((format!("connectors/{}.{ending}", names.name), text?)));
+        return write_files(directory, &names.name, &files.collect(), out);
+    }
     if out.is_json() {
-        return out.print_report(&json!({"connector": names.name, "file": written}), |_| String::new());
+        return out.print_report(&json!({"connector": names.name, "file": written, "test": test}), |_| {
+            String::new()
+        });
     }
     out.print_text(&written)?;
     note(format_args!(
-        "Save it as config/connectors/{}.yaml, then run `syncline lint` and try a call.",
+        "Save it as config/connectors/{}.yaml, or add `--config-dir config` to write it\nthere with its first test cases.",
         names.name
     ));
+    Ok(())
+}
+
+fn write_files(directory: &Path, connector: &str, files: &Files, out: Printer) -> Result<(), CliError> {
+    refuse_existing(directory, files, "delete it first, or choose another `--name`")?;
+    write_changes(&lock_folder(directory)?, directory, &to_changes(files))?;
+    let written: Vec<String> = files.keys().map(|name| directory.join(name).display().to_string()).collect();
+    out.print_report(&json!({"connector": connector, "written": written}), |_| written.join("\n"))?;
+    note("Read the connector's comments, run `syncline test`, and try a call.");
     Ok(())
 }
 

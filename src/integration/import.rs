@@ -3,7 +3,11 @@
 //! Two things are missing from every description and are left to the integration engineer, with a comment in the file: whether a call may be
 //! repeated, and how to probe after a lost answer. The generated text is checked with the parser of contracts.
 
+mod answer;
+mod cases;
 mod media;
+mod objects;
+mod paging;
 mod request;
 mod schema;
 mod security;
@@ -16,9 +20,11 @@ use std::collections::BTreeSet;
 use syncline_connector::contract;
 use syncline_model::document::{self, Problem, YamlNode, suggest};
 
+use objects::ObjectWriter;
 use request::write_operation;
 use schema::ApiSchemas;
 use security::write_auth;
+use soap::SoapCall;
 use writer::{quote, write_comment, write_scalar};
 
 /// Maximum size of a description, in bytes. The largest public ones have about ten million.
@@ -169,6 +175,19 @@ impl ApiDescription {
     /// # Errors
     /// There is no such operation, or the result would not be a valid connector.
     pub fn to_connector(&self, names: &ConnectorNames, wanted: &[String]) -> Result<String, ImportError> {
+        self.to_files(names, wanted).map(|(connector, _)| connector)
+    }
+
+    /// Like [`Self::to_connector`], with a file of test cases if the description's examples give any.
+    ///
+    /// # Errors
+    /// Likewise.
+    #[doc(hidden)]
+    pub fn to_files(
+        &self,
+        names: &ConnectorNames,
+        wanted: &[String],
+    ) -> Result<(String, Option<String>), ImportError> {
         let all = self.operations();
         let mut found = Vec::new();
         for name in wanted {
@@ -186,16 +205,32 @@ impl ApiDescription {
         let mut text = self.write_head(names, self.choose_address(&found)?);
         let nodes: Vec<_> = found.iter().map(|one| one.node).collect();
         text.push_str(&write_auth(&self.root, &schemas, &names.name, &nodes));
-        text.push_str("\noperations:\n");
-        let parts: Vec<_> = found.iter().map(|one| write_operation(one, &schemas, &names.name)).collect();
-        text.push_str(&parts.join("\n"));
-        match contract::read(&format!("{}.yaml", names.name), &text) {
-            Ok(_) => Ok(text),
-            Err(problems) => Err(ImportError::Unusable(problems.to_string())),
+        let mut objects = ObjectWriter::new(&schemas, &names.name);
+        let parts: Vec<_> =
+            found.iter().map(|one| write_operation(one, &schemas, &mut objects, &names.name)).collect();
+        let errors: BTreeSet<_> = parts.iter().filter_map(|part| part.error_member).collect();
+        if !errors.is_empty() {
+            let members: Vec<_> = errors.iter().map(|name| format!("{}: any", write_scalar(name))).collect();
+            text.extend(["receives: {", &members.join(", "), "}   # in its errors\n"]);
         }
+        if nodes.iter().any(|node| SoapCall::read(node).is_none()) {
+            text.push_str(answer::ERROR_RULE);
+        }
+        text.push_str("\noperations:\n");
+        text.push_str(&parts.iter().map(|part| part.text.as_str()).collect::<Vec<_>>().join("\n"));
+        text.push_str(&objects.finish());
+        let connector = contract::read(&format!("{}.yaml", names.name), &text)
+            .map_err(|problems| ImportError::Unusable(problems.to_string()))?;
+        let cases = found.iter().zip(&parts);
+        let cases: Vec<_> =
+            cases.filter_map(|(one, part)| cases::write_case(&connector, one, part, &schemas)).collect();
+        let head =
+            "# Made from the description's examples. Replace them with what the system really answers.";
+        let test = format!("{head}\n\nconnector: {}\ncases:\n{}", names.name, cases.join("\n"));
+        Ok((text, (!cases.is_empty()).then_some(test)))
     }
 
-    fn write_head(&self, names: &ConnectorNames, address: Option<String>) -> String {
+    fn write_head(&self, names: &ConnectorNames, address: String) -> String {
         let info = |key: &str| self.root.get("info")?.get(key)?.to_plain_text();
         let title =
             info("title").filter(|title| !title.trim().is_empty()).unwrap_or_else(|| names.name.clone());
@@ -204,12 +239,12 @@ impl ApiDescription {
             "{}, made from its description: check what the comments say.",
             format!("{title} {version}").trim()
         );
-        let (address, is_known) = match address {
-            Some(address) if address.starts_with("http://") => {
-                (address, "   # without TLS: only on this machine, or with `insecure: true`")
-            }
-            Some(address) => (address, ""),
-            None => ("https://api.example.com".to_owned(), "   # not in the description"),
+        let (address, is_known) = if address.starts_with("http://") {
+            (address, "   # without TLS: only on this machine, or with `insecure: true`")
+        } else if is_absolute(&address) || self.address.is_some() {
+            (address, "")
+        } else {
+            (format!("https://api.example.com{address}"), "   # the host is not in the description")
         };
         format!(
             "{}\nconnector: {}\ntitle: {}\nowner: {{team: {}, escalate: {}}}\nbase_url: {}{is_known}\nstrict: true\n",
@@ -222,45 +257,59 @@ impl ApiDescription {
         )
     }
 
-    /// Returns the address that all `operations` have; `None` if it is not known.
-    fn choose_address(&self, operations: &[&ApiOperation<'_>]) -> Result<Option<String>, ImportError> {
-        if self.address.is_some() {
-            return Ok(self.address.clone());
-        }
+    /// Returns the address that all `operations` have; only its path if the host is not known.
+    fn choose_address(&self, operations: &[&ApiOperation<'_>]) -> Result<String, ImportError> {
         let address = self.find_address(operations.first().and_then(|one| one.servers));
+        if let Some(given) = &self.address {
+            // A description without a host says only where the API lies on whichever server it runs.
+            let given = given.trim_end_matches('/');
+            let is_complete = is_absolute(&address) || given.ends_with(&address);
+            return Ok(if is_complete { given.to_owned() } else { format!("{given}{address}") });
+        }
         let Some(other) = operations.iter().find(|one| self.find_address(one.servers) != address) else {
             return Ok(address);
         };
         let describe = |one: &ApiOperation<'_>| {
-            format!(
-                "`{}` is at {}",
-                one.id,
-                self.find_address(one.servers).as_deref().unwrap_or("an unknown one")
-            )
+            let address = Some(self.find_address(one.servers)).filter(|address| !address.is_empty());
+            format!("`{}` is at {}", one.id, address.as_deref().unwrap_or("an unknown one"))
         };
         Err(ImportError::SeveralServers(format!("{} and {}", describe(operations[0]), describe(other))))
     }
 
-    /// Returns the address of the first server, one with TLS if possible, with the defaults of its variables. `None` if it is not absolute.
-    fn find_address(&self, servers: Option<&YamlNode>) -> Option<String> {
-        let text = |node: Option<&YamlNode>| node.and_then(YamlNode::as_text).map(str::to_owned);
-        if let Some(host) = text(self.root.get("host")) {
-            let path = text(self.root.get("basePath")).unwrap_or_default();
-            return Some(format!("https://{host}{}", path.trim_end_matches('/')));
-        }
-        let servers = servers.or_else(|| self.root.get("servers"))?.as_list()?;
-        let server = servers
-            .iter()
-            .min_by_key(|one| text(one.get("url")).is_none_or(|url| url.starts_with("http://")))?;
-        let mut url = text(server.get("url"))?;
-        for (name, variable) in server.get("variables").and_then(YamlNode::as_map).unwrap_or_default() {
+    /// Returns the address of the first server, one with TLS if possible, with the defaults of its variables and without a last slash.
+    /// Without a known host it is only the path, which may be empty.
+    fn find_address(&self, servers: Option<&YamlNode>) -> String {
+        let text = |node: Option<&YamlNode>| node.and_then(YamlNode::as_text).unwrap_or_default().to_owned();
+        let servers = servers.or_else(|| self.root.get("servers")).and_then(YamlNode::as_list);
+        let server =
+            servers.into_iter().flatten().min_by_key(|one| text(one.get("url")).starts_with("http://"));
+        let (host, base) = (text(self.root.get("host")), text(self.root.get("basePath")));
+        let mut url = match server {
+            _ if !host.is_empty() => format!("https://{host}{base}"),
+            Some(server) => text(server.get("url")),
+            None => base,
+        };
+        for (name, variable) in server.and_then(|one| one.get("variables")?.as_map()).unwrap_or_default() {
             let value = variable.get("default").and_then(YamlNode::to_plain_text).unwrap_or_default();
             url = url.replace(&format!("{{{}}}", name.text), &value);
         }
-        let url = url.trim_end_matches('/');
-        ((url.starts_with("https://") || url.starts_with("http://")) && !url.contains(['{', '?', '#']))
-            .then(|| url.to_owned())
+        let head = url.split('/').next().unwrap_or_default();
+        if url.starts_with("//") || (head.trim_matches('.').contains(['.', ':']) && !url.contains("://")) {
+            url = format!("https://{}", url.trim_start_matches('/'));
+        }
+        let url = url.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/');
+        if is_absolute(url) && !url.contains('{') {
+            return url.to_owned();
+        }
+        // A placeholder stands for the host, or for all before the path.
+        let path = url.split_once("://").map_or(url, |(_, rest)| rest.find('/').map_or("", |at| &rest[at..]));
+        let path = path.rsplit('}').next().unwrap_or_default().trim_start_matches(['.', '/']);
+        if path.is_empty() { String::new() } else { format!("/{path}") }
     }
+}
+
+fn is_absolute(address: &str) -> bool {
+    address.starts_with("https://") || address.starts_with("http://")
 }
 
 #[cfg(test)]

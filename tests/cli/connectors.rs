@@ -27,6 +27,29 @@ fn a_description_is_listed_searched_and_imported() {
 }
 
 #[test]
+fn an_import_writes_types_that_lint_uses_and_cases_that_notice_an_edit() {
+    let copy = Copy::of(SMALL);
+    let words =
+        ["--name", "books", "--operations", "createInvoice,listInvoices", "--config-dir", copy.path()];
+    let import = || syncline(["connectors", "import", DESCRIPTION].into_iter().chain(words)).run();
+    import().assert_exit_code(0);
+    assert!(import().assert_exit_code(2).err.contains("exists already"));
+    syncline(["lint", copy.path(), "--deny-warnings"]).run().assert_exit_code(0);
+    let tested = syncline(["test", copy.path()]).run().assert_exit_code(0).out;
+    assert!(
+        tested.contains("create_invoice with the") && tested.contains("list_invoices with the"),
+        "{tested}"
+    );
+
+    let file = copy.file("connectors/books.yaml");
+    let text = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, text.replace("customer: body.customer", "customer: body.custmer")).unwrap();
+    let said = syncline(["lint", copy.path()]).run().out;
+    assert!(said.contains("did you mean `customer`?"), "{said}");
+    syncline(["test", copy.path()]).run().assert_exit_code(1);
+}
+
+#[test]
 fn an_imported_connector_makes_its_first_call_without_a_line_of_code() {
     let books = Fake::start(&[
         ("POST /api/invoices", 201, json!({"id": "inv-7", "customer": "C-1", "total": "10.50"})),

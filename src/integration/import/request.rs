@@ -5,62 +5,73 @@ use std::fmt::Write as _;
 use syncline_model::document::{YamlKey, YamlNode};
 
 use super::ApiOperation;
+use super::answer::{AnswerContent, choose_result, find_answer, write_outcomes};
 use super::media::{
     choose_answer, choose_listed, find_element, is_xml, needs_header, rank, to_answer_format,
 };
+use super::objects::ObjectWriter;
+use super::paging::{CURSOR, Paging};
 use super::schema::{ApiSchemas, Property, read_bound, write_object};
 use super::soap::SoapCall;
 use super::writer::{quote, to_name, write_comment, write_member, write_scalar};
 
-/// Maximum number of members that a result lists.
-const RESULT_MAX: usize = 6;
-
 /// Maximum length of an example.
 const EXAMPLE_MAX: usize = 600;
-
-/// Members that a process usually wants from an answer.
-const USUAL: [&str; 4] = ["id", "number", "status", "state"];
-
-/// The members in which an answer with a status of success may report an error.
-const ERRORS: [&str; 3] = ["error", "errors", "Fault"];
-
-/// The members that usually hold an error message, the most common first.
-const MESSAGES: [&str; 8] =
-    ["message", "detail", "error_description", "description", "title", "reason", "Message", "Detail"];
-
-/// Statuses that the connector handles by itself.
-const HANDLED: [&str; 5] = ["401", "408", "425", "429", "default"];
 
 /// The comment above a body with files.
 const FILE_HINT: &str = "A file is a reference to a stored one, or `{filename, type, base64}`.";
 
 /// A parameter of a request outside its body.
-struct Parameter<'d> {
-    name: &'d str,
-    place: &'d str,
+pub(super) struct Parameter<'d> {
+    pub(super) name: &'d str,
+    pub(super) place: &'d str,
     node: &'d YamlNode,
-    schema: &'d YamlNode,
+    pub(super) schema: &'d YamlNode,
     is_required: bool,
 }
 
 /// The body of a request.
-struct RequestBody<'d> {
+pub(super) struct RequestBody<'d> {
     media: &'d str,
-    schema: &'d YamlNode,
+    pub(super) schema: &'d YamlNode,
     example: Option<&'d YamlNode>,
     /// The styles of a form's fields, by name.
     encoding: Option<&'d YamlNode>,
 }
 
+/// An operation as the connector's file has it.
+pub(super) struct WrittenOperation<'d> {
+    pub(super) text: String,
+    /// An example of its input, as JSON.
+    pub(super) example: String,
+    /// The member of an error's body that it reads.
+    pub(super) error_member: Option<&'d str>,
+    /// The content of its answer, if that is described.
+    pub(super) content: Option<AnswerContent<'d>>,
+}
+
 /// Writes an operation with its comment.
-pub(super) fn write_operation(
-    operation: &ApiOperation<'_>,
-    schemas: &ApiSchemas<'_>,
+pub(super) fn write_operation<'d>(
+    operation: &ApiOperation<'d>,
+    schemas: &ApiSchemas<'d>,
+    objects: &mut ObjectWriter<'_, 'd>,
     connector: &str,
-) -> String {
-    let parameters = read_parameters(operation, schemas);
+) -> WrittenOperation<'d> {
+    let (mut parameters, soap) = (read_parameters(operation, schemas), SoapCall::read(operation.node));
     // A few APIs describe a body for a GET, which nothing between here and there has to pass on (RFC 9110, 9.3.1).
     let body = read_body(operation, schemas).filter(|_| !matches!(operation.method.as_str(), "GET" | "HEAD"));
+    let sends_one = body.as_ref().is_some_and(|body| schemas.is_one_or_many(body.schema));
+    let answer = find_answer(operation.node, schemas);
+    let content = answer.map(|answer| AnswerContent::find(answer, sends_one, schemas));
+    let listed =
+        answer.zip(content.as_ref()).filter(|(_, content)| content.is_list && operation.method == "GET");
+    let paging = listed.and_then(|(answer, content)| Paging::find(&parameters, answer, content, schemas));
+    if let Some(paging) = &paging {
+        // A poll gives each call a `page` of its own.
+        let is_replaced =
+            |name: &str| name == "page" || paging.parameter.as_ref().is_some_and(|(own, _)| own == name);
+        parameters.retain(|one| one.place != "query" || !is_replaced(one.name));
+    }
     let mut text = String::new();
     if !operation.summary.is_empty() {
         text.push_str(&write_comment("  ", &operation.summary));
@@ -72,19 +83,7 @@ pub(super) fn write_operation(
     }
     let _ = writeln!(text, "  {}:\n    method: {}", operation.name, operation.method);
     let _ = writeln!(text, "    path: {}", write_path(operation.path));
-    let fixed =
-        operation.path.split_once('?').map_or("", |(_, query)| query).split('#').next().unwrap_or_default();
-    let fixed = fixed
-        .split('&')
-        .filter_map(|pair| pair.split_once('=').or(Some((pair, ""))))
-        .filter(|pair| !pair.0.is_empty());
-    let fixed = fixed.map(|(name, value)| (name.to_owned(), true, write_text(value)));
-    let query = parameters.iter().filter(|one| one.place == "query");
-    let query = query.map(|one| {
-        let field = Property { name: one.name, schema: one.schema, is_required: one.is_required };
-        write_field(field, Some(one.node), schemas)
-    });
-    write_pairs(&mut text, "query", fixed.chain(query));
+    write_query(&mut text, operation.path, &parameters, paging.as_ref(), schemas);
     let key = parameters.iter().find(|one| one.place == "header" && is_idempotency_header(one.name));
     let headers = parameters.iter().filter(|one| one.place == "header" && !is_standard(one.name));
     let headers = headers.map(|one| {
@@ -93,7 +92,6 @@ pub(super) fn write_operation(
         }
         (one.name, one.is_required, write_member("input", &to_name(one.name)))
     });
-    let soap = SoapCall::read(operation.node);
     // Some APIs answer in XML unless they are asked for JSON. A SOAP call writes its own headers and formats.
     let accepted = choose_answer(operation.node, schemas).filter(|_| soap.is_none());
     let sent = body.as_ref().map(|body| body.media).filter(|_| soap.is_none());
@@ -107,7 +105,10 @@ pub(super) fn write_operation(
     let form: Vec<_> = parameters.iter().filter(|one| one.place == "formData").collect();
     match (&body, &soap) {
         (Some(body), Some(soap)) => {
-            soap.write_request(&mut text, body.schema, find_answer(operation.node, schemas), schemas);
+            soap.write_request(&mut text, body.schema, answer, schemas);
+        }
+        (Some(body), None) if operation.method == "PATCH" && is_patch(body, schemas) => {
+            write_patch(&mut text, body, &parameters, schemas)
         }
         (Some(body), None) => write_body(&mut text, body, schemas),
         _ if matches!(operation.method.as_str(), "GET" | "HEAD") => {}
@@ -115,8 +116,7 @@ pub(super) fn write_operation(
         _ if operation.method != "DELETE" => text.push_str("    body: null\n"),
         _ => {}
     }
-    let has_members =
-        find_answer(operation.node, schemas).is_some_and(|answer| !schemas.properties(answer).is_empty());
+    let has_members = answer.is_some_and(|answer| !schemas.properties(answer).is_empty());
     let format = accepted.map(|media| to_answer_format(media, has_members));
     let default = if sent.is_some_and(is_xml) { "xml" } else { "json" };
     if let Some(format) = format.filter(|format| *format != default) {
@@ -124,14 +124,92 @@ pub(super) fn write_operation(
     }
     write_safety(&mut text, operation, key.is_some());
     // The schema of an answer in another format than JSON says little about its data, so all of them are the result.
-    if format.unwrap_or(default) == "json" {
-        let root = soap.map_or_else(|| "body".to_owned(), |soap| soap.write_answer_path());
-        write_outcomes(&mut text, operation.node, schemas, &root, key.is_some());
-        if let (Some(body), Some(answer), "body") = (&body, find_answer(operation.node, schemas), &*root) {
-            write_expectations(&mut text, body.schema, answer, schemas);
-        }
+    if format.unwrap_or(default) != "json" {
+        return WrittenOperation { text, example, error_member: None, content };
     }
-    text
+    let result = if let Some(soap) = &soap {
+        let (root, members) = (soap.write_answer_path(), answer.map(|answer| schemas.properties(answer)));
+        let describe =
+            |one: Property<'_>| (one.name.to_owned(), one.is_required, write_member(&root, one.name));
+        members.into_iter().flatten().map(describe).collect()
+    } else {
+        let kind =
+            answer.zip(content.as_ref()).and_then(|(answer, content)| objects.write_answer(answer, content));
+        text.extend(kind.map(|kind| format!("    receives: {kind}\n")));
+        let is_read = operation.method == "GET";
+        content
+            .as_ref()
+            .map(|content| choose_result(content, schemas, paging.as_ref(), is_read))
+            .unwrap_or_default()
+    };
+    let error_member = write_outcomes(&mut text, operation.node, schemas, &result, key.is_some());
+    if let (Some(body), Some(content), None) = (&body, &content, &soap) {
+        write_expectations(&mut text, body.schema, content, schemas);
+    }
+    WrittenOperation { text, example, error_member, content }
+}
+
+/// Writes the query: what the path itself has, the parameters, and the position in a list.
+fn write_query<'d>(
+    text: &mut String,
+    path: &str,
+    parameters: &[Parameter<'d>],
+    paging: Option<&Paging>,
+    schemas: &ApiSchemas<'d>,
+) {
+    let fixed = path.split_once('?').map_or("", |(_, query)| query).split('#').next().unwrap_or_default();
+    let fixed = fixed.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+    let fixed = fixed
+        .filter(|pair| !pair.0.is_empty())
+        .map(|(name, value)| (name.to_owned(), true, write_text(value)));
+    let query = parameters.iter().filter(|one| one.place == "query").map(|one| {
+        if one.node.get("content").is_some_and(|content| content.get("application/json").is_some()) {
+            return (
+                one.name.to_owned(),
+                one.is_required,
+                format!("string({})", write_member("input", one.name)),
+            );
+        }
+        let field = Property { name: one.name, schema: one.schema, is_required: one.is_required };
+        write_field(field, Some(one.node), schemas)
+    });
+    let position = paging.and_then(|paging| paging.parameter.clone());
+    if paging.is_some() && position.is_none() {
+        let _ = writeln!(text, "    follow: {CURSOR}");
+    }
+    let position = position.map(|(name, value)| (name, value != CURSOR, value));
+    write_pairs(text, "query", fixed.chain(query).chain(position));
+}
+
+/// Returns true for a JSON object with the members to change.
+fn is_patch<'d>(body: &RequestBody<'d>, schemas: &ApiSchemas<'d>) -> bool {
+    body.media.contains("json") && !list_writable(body.schema, schemas).is_empty()
+}
+
+/// Writes a body that has the members of the input as they are. An optional entry would drop a null, which empties a field (RFC 7396).
+fn write_patch<'d>(
+    text: &mut String,
+    body: &RequestBody<'d>,
+    parameters: &[Parameter<'d>],
+    schemas: &ApiSchemas<'d>,
+) {
+    let members: Vec<&str> = list_writable(body.schema, schemas).iter().map(|one| one.name).collect();
+    let outside = parameters.iter().filter(|one| one.place == "path" || !members.contains(&one.name));
+    let outside = outside.filter_map(|one| match one.place {
+        "path" | "query" => Some(write_text(one.name)),
+        "header" => Some(write_text(&to_name(one.name))),
+        _ => None,
+    });
+    let outside = outside.collect::<Vec<_>>().join(", ");
+    text.push_str(&write_comment(
+        "    ",
+        &format!("The members that are given are sent, also if they are null: {}.", members.join(", ")),
+    ));
+    let _ = writeln!(
+        text,
+        "    body: {}",
+        quote(&format!("input.transformMap(name, value, !(name in [{outside}]), value)"))
+    );
 }
 
 /// Writes an expression whose value is `text`.
@@ -174,7 +252,7 @@ fn read_body<'d>(operation: &ApiOperation<'d>, schemas: &ApiSchemas<'d>) -> Opti
     })
 }
 
-fn choose_content(content: &YamlNode) -> Option<RequestBody<'_>> {
+pub(super) fn choose_content(content: &YamlNode) -> Option<RequestBody<'_>> {
     let (media, node) = content.as_map()?.iter().min_by_key(|(media, _)| rank(&media.text))?;
     let named = node.get("examples").and_then(YamlNode::as_map).and_then(|all| all.first()?.1.get("value"));
     Some(RequestBody {
@@ -363,114 +441,19 @@ fn write_safety(text: &mut String, operation: &ApiOperation<'_>, has_key: bool) 
     }
 }
 
-/// Returns the schema of an answer.
-fn find_schema<'d>(response: &'d YamlNode, schemas: &ApiSchemas<'d>) -> Option<&'d YamlNode> {
-    let response = schemas.resolve(response);
-    let content = response.get("content").and_then(|content| Some(choose_content(content)?.schema));
-    content.or_else(|| response.get("schema"))
-}
-
-/// Returns the schema of the answer to a call that has worked.
-fn find_answer<'d>(operation: &'d YamlNode, schemas: &ApiSchemas<'d>) -> Option<&'d YamlNode> {
-    let responses = operation.get("responses").and_then(YamlNode::as_map).unwrap_or_default();
-    let (_, answer) = responses.iter().find(|(status, _)| status.text.starts_with('2'))?;
-    find_schema(answer, schemas)
-}
-
-/// Writes the outcomes of an operation. `root` is the expression for the content of an answer.
-fn write_outcomes<'d>(
-    text: &mut String,
-    operation: &'d YamlNode,
-    schemas: &ApiSchemas<'d>,
-    root: &str,
-    has_key: bool,
-) {
-    let responses = operation.get("responses").and_then(YamlNode::as_map).unwrap_or_default();
-    let numbers = |first: char| {
-        let is_it = move |text: &&str| text.starts_with(first) && text.parse::<u16>().is_ok();
-        responses.iter().map(|(status, _)| status.text.as_str()).filter(is_it).collect::<Vec<_>>()
-    };
-    let mut lines = Vec::new();
-    let answer = find_answer(operation, schemas);
-    let members = answer.map(|answer| schemas.properties(answer)).unwrap_or_default();
-    // The data of a SOAP answer are nearly always optional.
-    let wanted = if SoapCall::read(operation).is_some() { members.clone() } else { choose_result(&members) };
-    let is_soap = SoapCall::read(operation).is_some();
-    let mut when = write_statuses(&numbers('2')).unwrap_or_else(|| "status < 300".to_owned());
-    // A result that needs a member shows by itself that the answer is no error, and SOAP has faults.
-    if !is_soap && !wanted.iter().any(|one| one.is_required) {
-        when = format!("{when} && {}", write_shape(answer.map(|answer| schemas.resolve(answer)), &members));
-    }
-    if wanted.is_empty() {
-        if !is_soap {
-            lines.push(format!("{{when: {}, is: ok}}", quote(&when)));
-        }
-    } else {
-        let others: Vec<_> = members
-            .iter()
-            .map(|one| one.name)
-            .filter(|name| wanted.iter().all(|one| one.name != *name))
-            .collect();
-        if !others.is_empty() {
-            text.push_str(&write_comment(
-                "    ",
-                &format!("Add to `result` what you need of: {}.", others.join(", ")),
-            ));
-        }
-        let result = write_result(&wanted, root);
-        lines.push(format!("{{when: {}, is: ok, result: {{{result}}}}}", quote(&when)));
-    }
-    // With a key, 409 may mean that the first request is still running (IETF draft, "The Idempotency-Key HTTP Header Field").
-    if has_key {
-        lines.push("{when: \"status == 409\", is: unclear}".to_owned());
-    }
-    let refused: Vec<_> = numbers('4')
-        .into_iter()
-        .filter(|status| !HANDLED.contains(status) && (!has_key || *status != "409"))
-        .collect();
-    let is_error = |status: &str| status.starts_with('4') || status == "default";
-    let mut errors = responses.iter().filter(|(status, _)| is_error(&status.text));
-    let detail = errors.find_map(|(_, node)| find_message(find_schema(node, schemas)?, schemas, "body", 0));
-    if let Some((when, detail)) = write_statuses(&refused).zip(detail) {
-        lines.push(format!("{{when: {}, is: failed, detail: {}}}", quote(&when), quote(&detail)));
-    }
-    if !lines.is_empty() {
-        text.push_str("    outcomes:\n");
-        text.extend(lines.iter().map(|line| format!("      - {line}\n")));
-    }
-}
-
-/// Writes the condition that a body is the described answer, and not an error.
-fn write_shape(answer: Option<&YamlNode>, members: &[Property<'_>]) -> String {
-    if answer.and_then(|answer| answer.get("type")?.as_text()) == Some("array") {
-        return "type(body) == list".to_owned();
-    }
-    let is_data =
-        |one: &&Property<'_>| !ERRORS.iter().chain(&MESSAGES).any(|name| name.eq_ignore_ascii_case(one.name));
-    let names: Vec<String> = members.iter().filter(is_data).map(|one| write_text(one.name)).collect();
-    let errors = ERRORS.map(write_text).join(", ");
-    let no_error = format!("![{errors}].exists(name, name in body && !(body[name] in [null, false, []]))");
-    // A long list of members says no more than a short one, and the first ones may all be absent.
-    if names.is_empty() || names.len() > RESULT_MAX {
-        let other = if names.is_empty() { "type(body) != map ||" } else { "size(body) > 0 &&" };
-        return format!("({other} {no_error})");
-    }
-    format!("[{}].exists(name, name in body) && {no_error}", names.join(", "))
-}
-
 /// Writes a comparison for each amount and currency that both the request and the answer have.
 fn write_expectations<'d>(
     text: &mut String,
     sent: &'d YamlNode,
-    answer: &'d YamlNode,
+    content: &AnswerContent<'d>,
     schemas: &ApiSchemas<'d>,
 ) {
-    let answered = schemas.properties(answer);
+    let answered = schemas.properties(content.schema);
     let mut lines = String::new();
     for one in
         list_writable(sent, schemas).iter().filter(|one| answered.iter().any(|other| other.name == one.name))
     {
-        let (ours, theirs) = (write_member("input", one.name), write_member("body", one.name));
+        let (ours, theirs) = (write_member("input", one.name), write_member(&content.write_path(), one.name));
         let same = match to_name(one.name).as_str() {
             "currency" | "currency_code" => format!("string({theirs}).upper() == string({ours}).upper()"),
             "amount" | "total" | "unit_price" if schemas.properties(one.schema).is_empty() => {
@@ -488,55 +471,6 @@ fn write_expectations<'d>(
     if !lines.is_empty() {
         let _ = write!(text, "    expect:\n{lines}");
     }
-}
-
-fn write_statuses(statuses: &[&str]) -> Option<String> {
-    match statuses {
-        [] => None,
-        [one] => Some(format!("status == {one}")),
-        several => Some(format!("status in [{}]", several.join(", "))),
-    }
-}
-
-/// Chooses the members of the result: the answer's required members, its id and its state. Empty if the answer has no such members, so that the
-/// whole answer is the result.
-fn choose_result<'d>(properties: &[Property<'d>]) -> Vec<Property<'d>> {
-    let usual = properties.iter().filter(|one| USUAL.contains(&one.name));
-    let needed = properties.iter().filter(|one| one.is_required && !USUAL.contains(&one.name));
-    usual.chain(needed).take(RESULT_MAX).copied().collect()
-}
-
-fn write_result(wanted: &[Property<'_>], root: &str) -> String {
-    let entry = |one: &Property<'_>| {
-        let value = write_member(root, one.name);
-        let value = if value.contains('\'') { quote(&value) } else { value };
-        format!("{}: {value}", write_name(one.name, one.is_required))
-    };
-    wanted.iter().map(entry).collect::<Vec<_>>().join(", ")
-}
-
-/// Returns an expression for the text of an error: the first member that usually has it, also within another member or a list.
-fn find_message(schema: &YamlNode, schemas: &ApiSchemas<'_>, path: &str, depth: usize) -> Option<String> {
-    let schema = schemas.resolve(schema);
-    let kind = schema.get("type").and_then(YamlNode::as_text);
-    if depth > 3 {
-        return None;
-    }
-    if kind == Some("array") {
-        return find_message(schema.get("items")?, schemas, &format!("{path}[0]"), depth + 1);
-    }
-    let properties = schemas.properties(schema);
-    let is_text = |one: &&Property<'_>| {
-        let kind = schemas.resolve(one.schema).get("type");
-        kind.is_none_or(|kind| kind.as_text() != Some("object") && kind.as_text() != Some("array"))
-    };
-    let is_there = |name: &str| properties.iter().filter(is_text).any(|one| one.name == name);
-    if let Some(name) = MESSAGES.into_iter().find(|name| is_there(name)) {
-        return Some(write_member(path, name));
-    }
-    properties
-        .iter()
-        .find_map(|one| find_message(one.schema, schemas, &write_member(path, one.name), depth + 1))
 }
 
 /// Writes an example of the operation's input, as JSON.

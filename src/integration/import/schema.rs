@@ -45,8 +45,8 @@ impl<'d> ApiSchemas<'d> {
         node
     }
 
-    /// Returns the properties of an object, also of one that is made of several (`allOf`), and those of the first alternative (`oneOf`,
-    /// `anyOf`). Empty if it is no object.
+    /// Returns the properties of an object, also of one that is made of several (`allOf`), and those of the first alternative that is
+    /// no list (`oneOf`, `anyOf`). Empty if it is no object.
     pub(super) fn properties(&self, schema: &'d YamlNode) -> Vec<Property<'d>> {
         let mut all = Vec::new();
         self.add_properties(schema, 0, &mut all);
@@ -62,7 +62,8 @@ impl<'d> ApiSchemas<'d> {
         for part in list("allOf") {
             self.add_properties(part, depth + 1, all);
         }
-        for part in [list("oneOf").first(), list("anyOf").first()].into_iter().flatten() {
+        let choose = |key| list(key).iter().find(|one| self.find_items(one).is_none());
+        for part in [choose("oneOf"), choose("anyOf")].into_iter().flatten() {
             self.add_properties(part, depth + 1, all);
         }
         let required: Vec<&str> = list("required").iter().filter_map(YamlNode::as_text).collect();
@@ -79,6 +80,18 @@ impl<'d> ApiSchemas<'d> {
         for property in all.iter_mut() {
             property.is_required |= required.contains(&property.name);
         }
+    }
+
+    /// Returns true if the schema allows an object or a list.
+    pub(super) fn is_one_or_many(&self, schema: &'d YamlNode) -> bool {
+        let choices =
+            ["oneOf", "anyOf"].into_iter().filter_map(|key| self.resolve(schema).get(key)?.as_list());
+        choices.flatten().any(|one| self.find_items(one).is_some()) && !self.properties(schema).is_empty()
+    }
+
+    /// Returns the schema of the items, if this is a list.
+    pub(super) fn find_items(&self, schema: &'d YamlNode) -> Option<&'d YamlNode> {
+        self.resolve(schema).get("items")
     }
 
     /// Returns true if the schema, or its first alternative, is a list of values without members.

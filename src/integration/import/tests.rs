@@ -319,7 +319,7 @@ fn an_error_with_status_200_is_no_success_whatever_the_description_leaves_open()
 
     for (schema, real) in [
         ("{required: [id], properties: {id: {}}}", r#"{"id": 1}"#),
-        ("{properties: {id: {}, name: {}, errors: {}}}", r#"{"name": "a", "errors": []}"#),
+        ("{properties: {id: {}, name: {}, errors: {}}}", r#"{"id": 1, "errors": []}"#),
         ("{properties: {rows: {}}}", r#"{"rows": []}"#),
         ("{type: array, items: {}}", "[]"),
         ("{}", ""),
@@ -345,4 +345,126 @@ fn an_error_with_status_200_is_no_success_whatever_the_description_leaves_open()
             assert_eq!(matches!(result, AttemptResult::Ok { .. }), is_success, "{body}: {result:?}\n{text}");
         }
     }
+}
+
+#[test]
+fn the_base_path_is_kept_whatever_the_description_knows_of_the_host() {
+    for (described, given, expected) in [
+        ("basePath: /api/v1", None, "https://api.example.com/api/v1"),
+        ("basePath: /api/v1", Some("https://git.example/"), "https://git.example/api/v1"),
+        ("basePath: /api/v1", Some("https://git.example/api/v1"), "https://git.example/api/v1"),
+        (
+            "basePath: '{{AppSubUrl}}/api/v1'",
+            Some("https://git.example/git"),
+            "https://git.example/git/api/v1",
+        ),
+        ("servers: [{url: /v2/}]", Some("https://a.example"), "https://a.example/v2"),
+        ("servers: [{url: ./v2}]", None, "https://api.example.com/v2"),
+        ("servers: [{url: /}]", Some("https://a.example"), "https://a.example"),
+        ("servers: [{url: //a.example/v2}]", None, "https://a.example/v2"),
+        ("servers: [{url: 'a.example:8055'}]", Some("https://b.example"), "https://b.example"),
+        (
+            "servers: [{url: 'https://{tenant}.a.example/v2'}]",
+            Some("https://b.example"),
+            "https://b.example/v2",
+        ),
+        (
+            "servers: [{url: 'https://a.example/v2'}]",
+            Some("https://b.example/proxy"),
+            "https://b.example/proxy",
+        ),
+    ] {
+        let description =
+            ApiDescription::read("api.yaml", &format!("{described}\npaths: {{/a: {{get: {{}}}}}}"), &|_| {
+                None
+            });
+        let description = description.unwrap().with_address(given.map(str::to_owned));
+        let text = description.to_connector(&names(), &["get_a".to_owned()]).unwrap();
+        assert!(text.contains(&format!("base_url: \"{expected}\"")), "{described}\n{text}");
+    }
+}
+
+/// Makes a call of the only operation with one answer. Returns the request's parts and the result.
+fn call(text: &str, input: &str, answer: &'static str) -> (Value, Value) {
+    use syncline_connector::http::wire::WireResponse;
+    use syncline_connector::rehearse::{CallRehearsal, RehearsedEnd};
+
+    let connector = &contract::read("books.yaml", text).unwrap();
+    let (operation, input) =
+        (connector.operations.values().next().unwrap(), Value::from_json(input.as_bytes(), 1000).unwrap());
+    let answers = vec![WireResponse {
+        status: 200,
+        headers: [].into_iter().collect(),
+        body: answer.into(),
+        cut: false,
+    }];
+    let now = syncline_model::time::Timestamp(0);
+    match (CallRehearsal { connector, operation, input, answers, must_probe: false, now }).run() {
+        (made, RehearsedEnd::Done(result)) => (made[0].parts.clone(), result),
+        (_, end) => panic!("{end:?}\n{text}"),
+    }
+}
+
+#[test]
+fn the_next_cursor_of_a_list_leads_to_its_next_page_and_ends() {
+    let rows = "data: {items: {properties: {id: {}}}}";
+    for (parameter, members, first, second, last) in [
+        ("page", "", r#"{"data": [{"id": 1}, {"id": 2}]}"#, r#"{"page":"2"}"#, r#"{"data": []}"#),
+        ("offset", "", r#"{"data": [{"id": 1}, {"id": 2}]}"#, r#"{"offset":"2"}"#, r#"{"data": []}"#),
+        ("starting_after", "", r#"{"data": [{"id": "c"}]}"#, r#"{"starting_after":"c"}"#, r#"{"data": []}"#),
+        (
+            "pageToken",
+            "nextPageToken: {}",
+            r#"{"data": [], "nextPageToken": "t"}"#,
+            r#"{"pageToken":"t"}"#,
+            r#"{"data": []}"#,
+        ),
+        (
+            "after",
+            "paging: {properties: {prev: {properties: {after: {}}}, next: {properties: {after: {}}}}}",
+            r#"{"data": [], "paging": {"next": {"after": "t"}}}"#,
+            r#"{"after":"t"}"#,
+            r#"{"data": [], "paging": {}}"#,
+        ),
+        (
+            "$skip",
+            "'@odata.nextLink': {}",
+            r#"{"data": [], "@odata.nextLink": "/a?x=1"}"#,
+            r#""/a?x=1""#,
+            r#"{"data": []}"#,
+        ),
+    ] {
+        let answer = format!("{{'200': {{schema: {{properties: {{{rows}, {members}}}}}}}}}");
+        let described = format!(
+            "paths: {{/a: {{get: {{parameters: [{{name: {parameter}, in: query}}], responses: {answer}}}}}}}"
+        );
+        let text = import(&described, &["get_a"]);
+        let next = call(&text, "{}", first).1.get("next").unwrap().to_json();
+        let (request, result) = call(&text, &format!(r#"{{"cursor": {next}, "page": 7}}"#), last);
+        assert_eq!(request.get("follow").or(request.get("query")).unwrap().to_json(), second, "{text}");
+        assert_eq!(result.get("next"), Some(&Value::Null), "{text}");
+    }
+}
+
+#[test]
+fn a_patch_can_empty_a_field() {
+    let text = import(
+        "paths: {'/a/{id}': {patch: {parameters: [{name: id, in: path}, {in: body, name: body, schema: {properties: {a: {}, b: {}}}}]}}}",
+        &["patch_a_id"],
+    );
+    assert_eq!(call(&text, r#"{"id": 7, "a": null}"#, "").0.get("body").unwrap().to_json(), r#"{"a":null}"#);
+}
+
+#[test]
+fn an_operation_that_takes_one_or_many_sends_one_and_reads_one() {
+    let text = import(
+        "x: {properties: {id: {}, name: {}}}\npaths: {/a: {post: {responses: {'200': {schema: {properties: {data: {items: {$ref: '#/x'}}}}}}, \
+         parameters: [{name: filter, in: query, content: {application/json: {}}}, \
+         {in: body, name: body, schema: {oneOf: [{items: {$ref: '#/x'}}, {$ref: '#/x'}]}}]}}}",
+        &["post_a"],
+    );
+    let (request, result) = call(&text, r#"{"name": "A", "filter": {"a": 1}}"#, r#"{"data": {"id": 7}}"#);
+    assert_eq!(request.get("body").unwrap().to_json(), r#"{"name":"A"}"#);
+    assert_eq!(request.path("query.filter"), Some(&Value::from(r#"{"a":1}"#)));
+    assert_eq!(result.to_json(), r#"{"id":7}"#);
 }
