@@ -171,6 +171,12 @@ fn build_report(template: &str, files: &Files, directory: &Path, written: Vec<St
         notes.push(format!(
             "Read the top of each .packages/*/with/{template}/connectors/*/{process}s.yaml: it names the rights that a sync needs, and what travels."
         ));
+        let subscribers = files
+            .iter()
+            .filter(|(path, text)| path.starts_with("connectors/") && text.contains("subscribes"));
+        if subscribers.count() < 2 {
+            notes.push("A sync needs a second system: add one with `syncline add`, or see docs/guides/new-system.md.".to_owned());
+        }
     }
     let processes = files.keys().filter_map(|path| path.strip_prefix("processes/")?.strip_suffix(".yaml"));
     let (own, others): (Vec<&str>, Vec<&str>) =

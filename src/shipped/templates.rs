@@ -55,7 +55,7 @@ pub enum TemplateError {
         /// The name that the user gave.
         system: String,
     },
-    /// Fewer than two systems were named for this template.
+    /// No system was named for a sync. One is enough, because the other may be the user's own.
     #[error("`{0}` needs two or more systems")]
     TooFewSystems(&'static str),
     /// Two systems fill the same role, or have a connector or a file of the same name.
@@ -148,7 +148,7 @@ pub(crate) fn choose_systems(
         let able = usable.iter().filter_map(|name| find_package(name)).filter(keeps_books);
         return Err(TemplateError::NoReceivables(able.map(|package| package.manifest.name).collect()));
     }
-    if !has_roles && chosen.len() < 2 {
+    if !has_roles && chosen.is_empty() {
         return Err(TemplateError::TooFewSystems(template));
     }
     Ok(chosen)

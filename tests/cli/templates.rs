@@ -164,7 +164,7 @@ fn a_wrong_choice_is_refused_with_a_fix_and_writes_nothing() {
         ("--template order-to-cash --use xero,odoo", "both have the role `receivables`", "leave one"),
         ("--template order-to-cash --use odoo,odoo16", "`odoo` and `odoo16` both have", "leave one"),
         ("--template order-to-cash --use odoo stripe", "would be the directory", "commas"),
-        ("--template customer-sync --use odoo,odoo", "needs two or more", "hubspot"),
+        ("--template customer-sync", "needs two or more", "hubspot"),
         ("--template customer-sync --use odoo,hubspt", "no system `hubspt`", "did you mean `hubspot`?"),
         ("--template item-sync --use odoo,mollie", "`item-sync` has no system `mollie`", "shopify"),
         ("--template customer-sync --use odoo,odoo16", "`odoo` and `odoo16` both have", "leave one"),

@@ -243,7 +243,8 @@ impl Addition<'_> {
         }
         let able = self.list_members(name);
         let members = if systems.is_empty() { &able } else { systems };
-        if is_sync(name) && members.len() < 2 {
+        // One system is enough if it is named, because the other may be the user's own connector.
+        if is_sync(name) && members.len() < 2 && systems.is_empty() {
             return Err(refuse(&format!("`{name}` needs two or more systems"), &offer));
         }
         if is_sync(name) || members.len() < able.len() {
