@@ -88,7 +88,7 @@ fn an_imported_connector_makes_its_first_call_without_a_line_of_code() {
 
     let refused =
         call("list_invoices", r#"{"status": ["open", "paid"]}"#, &["--json"]).assert_exit_code(1).json();
-    assert_eq!(books.requests().last().unwrap().line, "GET /api/invoices?status=open&status=paid");
+    assert_eq!(books.requests().last().unwrap().line, "GET /api/invoices?status=open&status=paid&page=1");
     assert_eq!(refused["answer"]["meaning"], "failed");
     assert!(refused["answer"]["detail"].as_str().unwrap().contains("no such status"), "{refused}");
 

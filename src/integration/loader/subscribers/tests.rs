@@ -55,6 +55,7 @@ fn gather(company: &str, packages: &[&str]) -> Files {
             }
         }
     }
+    files.retain(|path, _| !path.contains("/migrations/"));
     files.insert(
         "tables/countries.csv".to_owned(),
         files["packages/customer-sync/tables/countries.csv"].clone(),
@@ -133,7 +134,6 @@ fn a_system_works_with_a_sync_that_was_ejected_before_it_took_extra_fields() {
         *text = text.lines().filter(is_kept).map(|line| line.replace(", extra]", "]") + "\n").collect();
         assert!(!text.contains("customer_extra"), "{path}");
     }
-    files.retain(|path, _| !path.contains("/migrations/"));
     let loaded = read(&files, "");
     assert_eq!(loaded.problems.to_string(), "");
     assert!(!loaded.integration.unwrap().connectors["mollie"].subscribes["customer"].is_sent("extra"));

@@ -6,8 +6,8 @@ expressions:
 
   hubspot_to_customer(row): >-
     cel.bind(one, row.properties, {'id': row.id, 'key': to_text(default(one.syncline_key, null)), 'changed_at': row.updatedAt,
-    'name': to_text(default(one.name, null)), 'phone': to_text(default(one.phone, null)), 'billing': pick_address(one, ['address', 'address2', 'city',
-    'zip', 'country']), 'extra': customer_extra(one)})
+    'name': to_text(default(one.name, null)), 'phone': to_text(default(one.phone, null)), 'billing': hubspot_to_billing(row), 'extra': customer_extra(one)})
+  hubspot_to_billing(row): "pick_address(row.properties, ['address', 'address2', 'city', 'zip', 'country'])"
 
   # The records that were merged into this one. Their ids have semicolons between them.
   hubspot_merged(row): >-

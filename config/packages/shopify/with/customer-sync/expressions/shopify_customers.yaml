@@ -8,9 +8,10 @@ expressions:
     + 'defaultAddress { id address1 address2 city zip countryCodeV2 }' + join_fields(customer_fields())
 
   shopify_to_customer(row): >-
-    {'id': row.legacyResourceId, 'changed_at': row.updatedAt, 'name': default(join_names(row.firstName, row.lastName), row.displayName),
+    {'id': row.legacyResourceId, 'changed_at': row.updatedAt, 'name': shopify_customer_name(row),
     'email': default(row.defaultEmailAddress.emailAddress, null), 'phone': default(row.defaultPhoneNumber.phoneNumber, null),
     'billing': shopify_to_billing(row), 'extra': customer_extra(row)}
+  shopify_customer_name(row): "default(join_names(row.firstName, row.lastName), row.displayName)"
   shopify_to_billing(row): "pick_address(default(row.defaultAddress, {}), ['address1', 'address2', 'city', 'zip', 'countryCodeV2'])"
 
   shopify_customer_input(input): >-

@@ -3,8 +3,8 @@
 expressions:
   stripe_to_customer(row): >-
     {'id': row.id, 'key': default(row.metadata.syncline_key, null), 'name': coalesce(to_text(row.name), to_text(row.email), row.id),
-    'email': to_text(row.email), 'phone': to_text(row.phone), 'billing': pick_address(default(row.address, {}), ['line1', 'line2', 'city', 'postal_code',
-    'country']), 'extra': customer_extra(row)}
+    'email': to_text(row.email), 'phone': to_text(row.phone), 'billing': stripe_to_billing(row), 'extra': customer_extra(row)}
+  stripe_to_billing(row): "pick_address(default(row.address, {}), ['line1', 'line2', 'city', 'postal_code', 'country'])"
 
   # The address is sent whole, with what `row` has besides.
   stripe_customer_values(row, input): >-

@@ -19,8 +19,9 @@ expressions:
     + row.template.list_prices), 'archived': !tryton_is_active(row) || !tryton_is_active(row.template)}
   tryton_item_details(row): >-
     drop_unknown({'tax_rate': default(row.tax_rate, null), 'type': row.template.type == 'service' ? 'service'
-    : 'goods', 'unit': translate_unit(table('tryton_units'), 'name', 'unit', row.template.default_uom.symbol),
+    : 'goods', 'unit': tryton_item_unit(row),
     'variant_of': size(row.template.products) > 1 ? row.template.name : null, 'extra': item_extra(row.template)})
+  tryton_item_unit(row): "translate_unit(table('tryton_units'), 'name', 'unit', row.template.default_uom.symbol)"
 
   # Tryton counts trailing zeros among its four decimals. A price that needs more is refused there.
   tryton_price(input): >-
