@@ -26,6 +26,8 @@ use crate::support::node::NodeBuilder;
 
 /// The variable that tells the process under callgrind how many messages to send.
 const MESSAGES: &str = "SYNCLINE_COUNTED_MESSAGES";
+/// The variable that tells it to watch no shapes.
+const UNWATCHED: &str = "SYNCLINE_COUNTED_UNWATCHED";
 const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 /// The maximum growth over the baseline, as a fraction of it.
 const GROWTH_MAX: f64 = 0.10;
@@ -34,8 +36,12 @@ const GROWTH_MAX: f64 = 0.10;
 const FEW: u64 = 40;
 const MANY: u64 = 840;
 
+fn count_for_message(is_watched: bool) -> u64 {
+    (count_instructions(MANY, is_watched) - count_instructions(FEW, is_watched)) / (MANY - FEW)
+}
+
 /// Counts the instructions of a process that starts a node and sends it `messages`.
-fn count_instructions(messages: u64) -> u64 {
+fn count_instructions(messages: u64, is_watched: bool) -> u64 {
     let program = std::env::current_exe().expect("a running program has a file");
     let directory = tempfile::tempdir().expect("a directory");
     let clock = directory.path().join("clock.so");
@@ -51,6 +57,7 @@ fn count_instructions(messages: u64) -> u64 {
         .arg(program)
         .args(["--exact", "instructions::a_node_takes_messages_and_ends", "--ignored", "--nocapture"])
         .env(MESSAGES, messages.to_string())
+        .envs((!is_watched).then_some((UNWATCHED, "1")))
         .output()
         .expect("valgrind starts");
     let said = String::from_utf8_lossy(&output.stderr);
@@ -69,9 +76,16 @@ fn rustc() -> String {
 #[test]
 #[ignore = "full: instructions"]
 fn a_message_takes_no_more_instructions_than_the_baseline() {
-    compare_with_baseline("a message", "instructions.baseline", || {
-        (count_instructions(MANY) - count_instructions(FEW)) / (MANY - FEW)
-    });
+    compare_with_baseline("a message", "instructions.baseline", || count_for_message(true));
+}
+
+#[test]
+#[ignore = "full: instructions"]
+#[expect(clippy::print_stderr, reason = "the count, for whoever started the test")]
+fn watching_shapes_takes_at_most_3_percent_of_a_message() {
+    let (watched, unwatched) = (count_for_message(true), count_for_message(false));
+    eprintln!("{watched} instructions for a message, and {unwatched} with `may_change: all`");
+    assert!(unwatched < watched && (watched - unwatched) * 100 <= watched * 3, "{watched} and {unwatched}");
 }
 
 #[test]
@@ -130,7 +144,10 @@ fn a_node_takes_messages_and_ends() {
 }
 
 async fn start(directory: &Path) -> Node {
-    let files = integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).unwrap();
+    let mut files = integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).unwrap();
+    if std::env::var_os(UNWATCHED).is_some() {
+        files.get_mut("sources/load.yaml").expect("it has that source").push_str("\nmay_change: all\n");
+    }
     // Callgrind is slow: keep leases from expiring and entities from being put to rest.
     let patience = ["journal.lease.ttl=10m", "journal.lease.give_up=9m", "passivation.rest=5m"];
     NodeBuilder::new(directory, &files).set(&patience).env("SYNCLINE_LOAD_SECRET", SECRET).start().await
