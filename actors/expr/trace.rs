@@ -20,10 +20,11 @@ pub const ITEMS: &str = "*";
 /// Maximum number of different members that are noted of one document.
 const MEMBERS_MAX: usize = 512;
 
+/// Room for this many is made at once.
+const MEMBERS_USUAL: usize = 28;
+
 /// Maximum number of different values that are noted of one member.
 const VALUES_MAX: usize = 8;
-
-const NONE: u16 = u16::MAX;
 
 thread_local! {
     static IS_ON: Cell<bool> = const { Cell::new(false) };
@@ -103,6 +104,8 @@ pub struct MemberRead {
     pub parent: usize,
     /// Its name, or [`ITEMS`].
     pub name: SmolStr,
+    /// The hash of its path, which is the same in every document.
+    pub path_hash: u64,
     /// The number of reads that have found it.
     pub present: u32,
     /// The kinds of its values.
@@ -117,10 +120,8 @@ pub struct MemberRead {
     pub reader: Option<Expr>,
     /// Set by the log's owner once it has counted the member.
     pub is_counted: bool,
-    first_child: u16,
-    next_sibling: u16,
     /// The address of the map in which it was last read, and its value there if that is a text.
-    last: (usize, Option<SmolStr>),
+    last: (u64, Option<SmolStr>),
 }
 
 /// The reads of one document.
@@ -134,6 +135,8 @@ pub struct DocumentReads {
     pub fingerprint: u64,
     /// True if something was read since the log's owner has last cleared this.
     pub is_fresh: bool,
+    /// The indexes of the members, by the hashes of their paths.
+    places: HashedMap<u16>,
 }
 
 /// The reads of some documents.
@@ -142,7 +145,7 @@ pub struct ReadLog {
     /// The documents, in the order of their arrival.
     pub documents: Vec<DocumentReads>,
     /// The document and the member of each map, by its address.
-    maps: HashMap<usize, (usize, u16), BuildHasherDefault<AddressHasher>>,
+    maps: HashedMap<(usize, u16)>,
     /// Keeps those addresses from being used again.
     kept: Vec<Value>,
     /// The stream of the next document.
@@ -152,16 +155,20 @@ pub struct ReadLog {
     last: usize,
 }
 
-#[derive(Default)]
-struct AddressHasher(u64);
+/// A map whose keys are addresses or hashes.
+pub type HashedMap<T> = HashMap<u64, T, BuildHasherDefault<NumberHasher>>;
 
-impl Hasher for AddressHasher {
+/// Hashes a number with one multiplication.
+#[derive(Debug, Default)]
+pub struct NumberHasher(u64);
+
+impl Hasher for NumberHasher {
     fn write(&mut self, _: &[u8]) {
-        unreachable!("only addresses are hashed");
+        unreachable!("only numbers are hashed");
     }
 
-    fn write_usize(&mut self, address: usize) {
-        self.0 = mix(0, address as u64);
+    fn write_u64(&mut self, number: u64) {
+        self.0 = mix(0, number);
     }
 
     fn finish(&self) -> u64 {
@@ -182,6 +189,16 @@ pub fn hash_text(text: &str) -> u64 {
         }
         _ => mix(mix(0, bytes.iter().fold(1, |all, byte| all << 8 | u64::from(*byte))), 0),
     }
+}
+
+/// Returns the hash of a member's path from that of the member around it, which is zero for the document.
+pub fn hash_path(parent: u64, name: &str) -> u64 {
+    let inner = name.as_bytes().get(8..name.len().saturating_sub(8)).unwrap_or_default();
+    mix(inner.iter().fold(mix(parent, 1), |hash, byte| mix(hash, u64::from(*byte))), hash_text(name))
+}
+
+fn to_address(entries: &Arc<Entries>) -> u64 {
+    Arc::as_ptr(entries).addr() as u64
 }
 
 /// Gives the log back to its owner, also after a panic.
@@ -207,7 +224,7 @@ impl ReadLog {
 
     fn find(&self, value: &Value) -> Option<(usize, u16)> {
         let Value::Map(entries) = value else { return None };
-        self.maps.get(&Arc::as_ptr(entries).addr()).copied()
+        self.maps.get(&to_address(entries)).copied()
     }
 
     /// Returns the index of a member, which is added if it is new and `is_wanted`.
@@ -217,26 +234,21 @@ impl ReadLog {
         name: &str,
         is_wanted: impl FnOnce(Option<&Expr>) -> bool,
     ) -> Option<u16> {
-        let members = &mut self.documents[document].members;
-        let first = members[usize::from(parent)].first_child;
-        let mut at = first;
-        while at != NONE {
-            if members[usize::from(at)].name == name {
-                return Some(at);
-            }
-            at = members[usize::from(at)].next_sibling;
+        let DocumentReads { members, places, .. } = &mut self.documents[document];
+        let path_hash = hash_path(members[usize::from(parent)].path_hash, name);
+        if let Some(at) = places.get(&path_hash) {
+            return Some(*at);
         }
         let at = u16::try_from(members.len()).ok().filter(|_| members.len() < MEMBERS_MAX)?;
         if !is_wanted(self.reader.as_ref()) {
             return None;
         }
-        members[usize::from(parent)].first_child = at;
+        places.insert(path_hash, at);
         members.push(MemberRead {
             parent: parent.into(),
             name: name.into(),
             reader: self.reader.clone(),
-            first_child: NONE,
-            next_sibling: first,
+            path_hash,
             ..MemberRead::default()
         });
         Some(at)
@@ -246,7 +258,7 @@ impl ReadLog {
     fn add_maps(&mut self, (document, member): (usize, u16), value: &Value) {
         match value {
             Value::Map(entries) => {
-                if self.maps.insert(Arc::as_ptr(entries).addr(), (document, member)).is_none() {
+                if self.maps.insert(to_address(entries), (document, member)).is_none() {
                     let (count, first) = &mut self.documents[document].members[usize::from(member)].maps;
                     *count += 1;
                     first.get_or_insert_with(|| entries.clone());
@@ -267,7 +279,7 @@ impl ReadLog {
         let Some(at) = self.find_member(place, name, is_ours) else { return };
         self.last = place.0;
         let DocumentReads { members, fingerprint, is_fresh, .. } = &mut self.documents[place.0];
-        let (member, address) = (&mut members[usize::from(at)], Arc::as_ptr(entries).addr());
+        let (member, address) = (&mut members[usize::from(at)], to_address(entries));
         if member.last.0 == address {
             return;
         }
@@ -328,9 +340,10 @@ pub fn note_document(document: &Value) {
     }
     LOG.with_borrow_mut(|log| {
         let Some(stream) = log.expected.take() else { return };
-        let mut members = Vec::with_capacity(12);
-        members.push(MemberRead { first_child: NONE, next_sibling: NONE, ..MemberRead::default() });
-        log.documents.push(DocumentReads { stream, members, fingerprint: 0, is_fresh: false });
+        let mut members = Vec::with_capacity(MEMBERS_USUAL);
+        members.push(MemberRead::default());
+        let places = HashedMap::with_capacity_and_hasher(MEMBERS_USUAL, BuildHasherDefault::default());
+        log.documents.push(DocumentReads { stream, members, fingerprint: 0, is_fresh: false, places });
         log.kept.push(document.clone());
         log.add_maps((log.documents.len() - 1, 0), document);
     });
@@ -378,7 +391,7 @@ pub(crate) fn note_comparison<'t>(text: &str, literals: impl Iterator<Item = &'t
 pub(crate) fn note_copy(original: &Value, copy: &Value) {
     LOG.with_borrow_mut(|log| {
         if let (Some(place), Value::Map(entries), None) = (log.find(original), copy, log.find(copy)) {
-            log.maps.insert(Arc::as_ptr(entries).addr(), place);
+            log.maps.insert(to_address(entries), place);
             log.kept.push(copy.clone());
         }
     });
@@ -386,17 +399,28 @@ pub(crate) fn note_copy(original: &Value, copy: &Value) {
 
 /// Notes the members that a type declares as read, where a value has parts of a document that are passed on whole.
 pub fn note_declared(value: &Value, kind: &DataType) {
-    if !is_on() {
-        return;
+    if is_on() {
+        note_members(value, kind);
     }
+}
+
+fn note_members(value: &Value, kind: &DataType) {
     match (kind, value) {
-        (DataType::List(kind), Value::List(items)) => items.iter().for_each(|item| note_declared(item, kind)),
+        (DataType::List(kind), Value::List(items)) => items.iter().for_each(|item| note_members(item, kind)),
         (DataType::Shape(members), Value::Map(entries)) => {
-            let is_watched = LOG.with_borrow(|log| log.find(value).is_some());
-            let is_nested = |kind: &DataType| matches!(kind, DataType::List(_) | DataType::Shape(_));
-            for (name, member) in members.iter().filter(|(_, member)| is_watched || is_nested(&member.kind)) {
-                let found = if is_watched { get_member(value, name, false) } else { entries.get(name) };
-                found.into_iter().for_each(|found| note_declared(found, &member.kind));
+            LOG.with_borrow_mut(|log| {
+                if log.find(value).is_some() {
+                    for name in members.keys() {
+                        log.note_read(value, name, value.get(name), false);
+                    }
+                }
+            });
+            for (name, inner) in entries.iter() {
+                if let Value::Map(_) | Value::List(_) = inner
+                    && let Some(member) = members.get(name)
+                {
+                    note_members(inner, &member.kind);
+                }
             }
         }
         _ => {}

@@ -86,8 +86,9 @@ impl SystemState {
 }
 
 impl SystemShapes {
-    /// Returns the members that were read in vain; `None` if there are none. Call it before [`Self::judge`] counts them.
+    /// Returns the members that were read in vain; `None` if there are none, or no field can be emptied. Call it before [`Self::judge`] counts them.
     pub fn list_absences(&self, log: &ReadLog) -> Option<Absences> {
+        self.passed.get().filter(|passed| passed.has_master_data)?;
         let mut found = Absences::default();
         let is_absent = |read: &MemberRead| read.present == 0 && read.lacking.is_some() && read.name != ITEMS;
         for document in &log.documents {

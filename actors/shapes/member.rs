@@ -79,7 +79,7 @@ impl Suspicion {
 pub(crate) struct MemberShape {
     pub(crate) parent: usize,
     pub(crate) name: SmolStr,
-    pub(crate) children: Vec<usize>,
+    pub(crate) path_hash: u64,
     pub(crate) counts: MemberCounts,
     pub(crate) kinds: ValueKinds,
     /// The hashes of its values that were compared, until there are more than [`VALUES_MAX`].

@@ -10,7 +10,11 @@ use crate::system::SystemShapes;
 
 /// The paths that processes read, by process and by message or effect.
 #[derive(Debug, Default)]
-pub struct ProcessReads(BTreeMap<String, BTreeMap<String, Vec<ProcessRead>>>);
+pub struct ProcessReads {
+    paths: BTreeMap<String, BTreeMap<String, Vec<ProcessRead>>>,
+    /// True if one of those processes passes its fields on to other systems.
+    pub has_master_data: bool,
+}
 
 #[derive(Debug)]
 struct ProcessRead {
@@ -20,7 +24,7 @@ struct ProcessRead {
 
 impl ProcessReads {
     fn find_or_add(&mut self, (process, name): (&str, &str)) -> &mut Vec<ProcessRead> {
-        self.0.entry(process.to_owned()).or_default().entry(name.to_owned()).or_default()
+        self.paths.entry(process.to_owned()).or_default().entry(name.to_owned()).or_default()
     }
 
     /// Adds what expressions read of the variable `root`, for a process and its message or effect.
@@ -45,7 +49,7 @@ impl ProcessReads {
 impl SystemShapes {
     /// Notes the members that a process will read of a message's data or an effect's result. Call it while a log is kept.
     pub fn note_passed(&self, process: &str, name: &str, value: &Value) {
-        let reads = self.passed.get().and_then(|passed| passed.0.get(process)?.get(name));
+        let reads = self.passed.get().and_then(|passed| passed.paths.get(process)?.get(name));
         for ProcessRead { path, reader } in reads.into_iter().flatten() {
             note_path(value, path, || reader.iter().for_each(note_reader));
         }

@@ -1,6 +1,6 @@
 //! The shape of one stream of documents: a tree of members.
 
-use syncline_expr::trace::{DocumentReads, ITEMS, MemberRead, ValueKinds};
+use syncline_expr::trace::{DocumentReads, HashedMap, ITEMS, MemberRead, ValueKinds, hash_path};
 use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
@@ -28,13 +28,15 @@ pub(crate) struct StreamShape {
     pub(crate) new_values: Vec<(usize, SmolStr, Timestamp)>,
     /// True if the stored shape lacks something.
     pub(crate) is_dirty: bool,
+    /// The indexes of the members, by the hashes of their paths.
+    places: HashedMap<usize>,
     recent: Box<[u64; RECENT]>,
 }
 
 impl Default for StreamShape {
     fn default() -> Self {
         let (members, recent) = (vec![MemberShape::default()], Box::new([u64::MAX; RECENT]));
-        Self { members, new_values: Vec::new(), is_dirty: false, recent }
+        Self { members, new_values: Vec::new(), is_dirty: false, places: HashedMap::default(), recent }
     }
 }
 
@@ -50,13 +52,14 @@ pub(crate) struct StreamVerdict {
 impl StreamShape {
     /// Returns the index of a member, which is added if it is new.
     pub(crate) fn find_or_add(&mut self, parent: usize, name: &SmolStr, free: &FreeMembers) -> Option<usize> {
-        let known = self.members[parent].children.iter().find(|at| self.members[**at].name == *name);
+        let path_hash = hash_path(self.members[parent].path_hash, name);
+        let known = self.places.get(&path_hash);
         if known.is_some() || self.members.len() >= MEMBERS_MAX {
             return known.copied();
         }
         let at = self.members.len();
-        self.members[parent].children.push(at);
-        self.members.push(MemberShape { parent, name: name.clone(), ..MemberShape::default() });
+        self.places.insert(path_hash, at);
+        self.members.push(MemberShape { parent, name: name.clone(), path_hash, ..MemberShape::default() });
         self.members[at].is_free = self.members[parent].is_free || free.has(&self.write_path(at));
         Some(at)
     }
@@ -75,7 +78,8 @@ impl StreamShape {
         let mut places: Vec<Option<usize>> = Vec::with_capacity(document.members.len());
         places.push(Some(0));
         for read in &document.members[1..] {
-            places.push(places[read.parent].and_then(|parent| self.find_or_add(parent, &read.name, free)));
+            let known = self.places.get(&read.path_hash).copied();
+            places.push(known.or_else(|| self.find_or_add(places[read.parent]?, &read.name, free)));
         }
         places
     }
@@ -240,8 +244,8 @@ impl StreamShape {
         self.is_dirty |= member.learn(read, maps, now);
         // Reading the new name shows that the mapping has followed a rename.
         if read.present > 0 && member.counts.present == 1 {
-            for other in self.members[self.members[at].parent].children.clone() {
-                let other = &mut self.members[other];
+            let parent = member.parent;
+            for other in self.members.iter_mut().filter(|other| other.parent == parent) {
                 if let Some(Suspicion { deviation: Deviation::Missing { successor: Some(path) }, .. }) =
                     other.suspicion.as_deref()
                     && path.split('.').next() == Some(&read.name)

@@ -36,6 +36,7 @@ impl System {
         assert!(reader.into_problems().is_empty());
         let (mut passed, reader) = (ProcessReads::default(), Expr::compile("data.whole.fax", &Names::new(["data"])).unwrap());
         passed.add_expressions(("customer", "seen"), "data", &[reader]);
+        passed.has_master_data = true;
         shapes.activate(passed);
         let mapping = Expr::compile(mapping, &Names::new(["body"])).unwrap();
         Self { shapes, mapping, now: Timestamp(1_000_000), sent: 0 }

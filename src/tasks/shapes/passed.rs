@@ -27,6 +27,7 @@ fn list_for_source(source: &SourceDef, catalog: &Catalog) -> ProcessReads {
         let place = (send.process.value.as_str(), send.name.value.as_str());
         let Some(process) = catalog.newest(place.0) else { continue };
         reads.add_expressions(place, "data", &collect_data_reads(process, place.1).into_readers());
+        reads.has_master_data |= !process.subscribers.is_empty();
         // With `read`, a message only makes the sync ask the system.
         if process.find_subscriber_of(&source.name).is_some_and(|known| known.read.is_none()) {
             reads.add_record(place, list_fields(process));
@@ -46,6 +47,7 @@ fn list_for_connector(connector: &ConnectorDef, catalog: &Catalog) -> ProcessRea
             );
         }
         if let Some(subscription) = connector.subscribes.get(&process.name) {
+            reads.has_master_data = true;
             reads.add_record((&process.name, &subscription.name_effect("read")), list_fields(process));
         }
     }
