@@ -12,7 +12,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::member::{Deviation, FAMILIAR, KNOWN, PATIENCE};
-use crate::names::is_similar;
+use crate::names::{is_similar, is_token};
 use crate::system::{HeldDocument, SystemShapes, SystemState, Visit};
 
 /// Without a witness, this many emptied fields in a row are no chance.
@@ -76,6 +76,21 @@ pub fn list_cleared(data: &Value, fields: &Value) -> Vec<SmolStr> {
 }
 
 impl SystemState {
+    /// Returns the likely new path of an absent member. Its own stream may be too young to know which names are new.
+    fn guess_successor(&self, absent: &AbsentMember) -> Option<SmolStr> {
+        let own = &self.streams[&absent.stream].members[absent.at];
+        let had_it = self.streams.values().flat_map(|stream| {
+            let namesakes = stream.members.iter().filter(|one| one.name == own.name && one.counts.values > 0);
+            namesakes.filter_map(|one| Some((one.counts.values, stream.members[one.parent].names.as_deref()?)))
+        });
+        let names = had_it.max_by_key(|(values, _)| *values).map(|(_, names)| names);
+        let map = absent.read.lacking.as_ref()?;
+        let others = || map.iter().filter(|(name, _)| is_token(name));
+        let likely = |(name, value): (&SmolStr, _)| own.find_nested(name, value).or_else(|| is_similar(&own.name, name).then(|| name.clone()));
+        let new: Vec<_> = others().filter(|(name, _)| names.is_some_and(|names| !names.has(name))).collect();
+        others().find_map(likely).or_else(|| <[_; 1]>::try_from(new).ok().map(|[(name, _)]| name.clone()))
+    }
+
     /// Returns true if any stream has had a member of this name.
     fn has_seen(&self, name: &str) -> bool {
         self.streams
@@ -160,6 +175,7 @@ impl SystemShapes {
             {
                 state.witnesses.push((WitnessRequest { record: record.clone(), field: field.clone() }, None));
             }
+            let successor = state.guess_successor(suspect);
             let stream = state.streams.get_mut(&suspect.stream)?;
             let member = &mut stream.members[suspect.at];
             let is_strict = member.suspicion.as_ref().is_some_and(|known| !known.is_lenient)
@@ -170,7 +186,7 @@ impl SystemShapes {
             if record.is_none() && !is_strict && !is_firm && visit.now.since(since) >= PATIENCE {
                 return None;
             }
-            let deviation = (Deviation::Clearing { field: field.clone() }, is_firm);
+            let deviation = (Deviation::Clearing { field: field.clone(), successor }, is_firm);
             stream.suspect(suspect.at, deviation, &suspect.read, visit.held_since.is_none(), visit);
             stream.members[suspect.at].suspicion.as_mut()?.is_lenient = !is_strict;
             Some(HeldDocument { label: stream.write_label(suspect.at)? })
@@ -184,7 +200,7 @@ impl SystemShapes {
             let mut suspicions =
                 streams.values().flat_map(|one| &one.members).filter_map(|one| one.suspicion.as_ref());
             suspicions
-                .any(|one| matches!(&one.deviation, Deviation::Clearing { field } if *field == request.field))
+                .any(|one| matches!(&one.deviation, Deviation::Clearing { field, .. } if *field == request.field))
         });
         let due =
             witnesses.iter_mut().filter(|(_, asked_at)| asked_at.is_none_or(|at| now.since(at) >= ASK_EVERY));
@@ -200,7 +216,7 @@ impl SystemShapes {
     pub fn hear_witnesses(&self, field: &SmolStr, has_field: Option<bool>, asked_at: Timestamp) {
         let state = &mut *self.state.lock();
         let is_about =
-            |deviation: &Deviation| matches!(deviation, Deviation::Clearing { field: own } if own == field);
+            |deviation: &Deviation| matches!(deviation, Deviation::Clearing { field: own, .. } if own == field);
         let mut is_proven = has_field != Some(false);
         for member in state.streams.values_mut().flat_map(|stream| &mut stream.members) {
             let Some(suspicion) = member.suspicion.as_mut().filter(|one| is_about(&one.deviation)) else {

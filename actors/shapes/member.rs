@@ -44,7 +44,17 @@ pub(crate) enum Deviation {
     /// It has the value with this hash, which the mapping does not name. `shown` is the value, if it may be shown.
     NewValue { hash: u16, shown: Option<SmolStr> },
     /// It is absent, and this field of a record would be emptied.
-    Clearing { field: SmolStr },
+    Clearing { field: SmolStr, successor: Option<SmolStr> },
+}
+
+impl Deviation {
+    /// Returns the path that an absent member probably has now.
+    pub(crate) fn successor(&self) -> Option<&SmolStr> {
+        match self {
+            Self::Missing { successor } | Self::Clearing { successor, .. } => successor.as_ref(),
+            Self::Retyped { .. } | Self::NewValue { .. } => None,
+        }
+    }
 }
 
 /// A deviation that holds documents.
@@ -178,7 +188,7 @@ impl MemberShape {
     }
 
     /// Returns the path of the member if it is now in the map `name`.
-    fn find_nested(&self, name: &str, value: &Value) -> Option<SmolStr> {
+    pub(crate) fn find_nested(&self, name: &str, value: &Value) -> Option<SmolStr> {
         value.get(&self.name).map(|_| format!("{name}.{}", self.name).into())
     }
 

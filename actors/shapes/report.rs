@@ -72,7 +72,7 @@ fn find_line(
     let (path, _, number) = lines.min_by_key(|(path, line, _)| {
         let own = list_words(line);
         let is_part = line.contains(reader.as_str()) || reader.contains(line.trim());
-        std::cmp::Reverse((is_part, path.contains(system), own.intersection(&words).count()))
+        std::cmp::Reverse((path.contains(system), is_part, own.intersection(&words).count()))
     })?;
     Some(format!("{path}:{number}"))
 }
@@ -116,13 +116,11 @@ impl SystemShapes {
                     continue;
                 };
                 let (kind, more) = match &suspicion.deviation {
-                    Deviation::Missing { successor: Some(path) } => {
+                    Deviation::Missing { successor: Some(path) } | Deviation::Clearing { successor: Some(path), .. } => {
                         ("missing_field", format!("; it is probably `{path}` now"))
                     }
-                    Deviation::Missing { successor: None } => ("missing_field", String::new()),
-                    Deviation::Clearing { field } => {
-                        ("missing_field", format!(", which would empty the field `{field}`"))
-                    }
+                    Deviation::Missing { .. } => ("missing_field", String::new()),
+                    Deviation::Clearing { field, .. } => ("missing_field", format!(", which would empty the field `{field}`")),
                     Deviation::Retyped { .. } => {
                         ("type_change", format!(", and was {}", describe_kinds(member.kinds)))
                     }

@@ -33,15 +33,16 @@ impl Suspicion {
     fn to_value(&self) -> Value {
         let text = |text: &Option<SmolStr>| text.clone().map_or(Value::Null, Value::Text);
         let (kind, number, text) = match &self.deviation {
-            Deviation::Missing { successor } => ("missing", 0, text(successor)),
+            Deviation::Missing { .. } => ("missing", 0, Value::Null),
             Deviation::Retyped { kinds } => ("retyped", kinds.0.into(), Value::Null),
             Deviation::NewValue { hash, shown } => ("new_value", (*hash).into(), text(shown)),
-            Deviation::Clearing { field } => ("clearing", 0, Value::Text(field.clone())),
+            Deviation::Clearing { field, .. } => ("clearing", 0, Value::Text(field.clone())),
         };
         Value::map([
             ("kind", Value::from(kind)),
             ("number", Value::Int(number)),
             ("text", text),
+            ("successor", self.deviation.successor().cloned().map_or(Value::Null, Value::Text)),
             ("since", Value::Int(self.since.0)),
             ("is_firm", Value::Bool(self.is_firm)),
             ("readers", Value::list(self.readers.iter().map(|text| Value::from(text.as_str())))),
@@ -50,11 +51,12 @@ impl Suspicion {
 
     fn from_value(value: &Value) -> Option<Self> {
         let (number, text) = (value.get("number"), read_text(value, "text"));
+        let successor = read_text(value, "successor");
         let deviation = match value.get("kind")?.as_text()? {
-            "missing" => Deviation::Missing { successor: text },
+            "missing" => Deviation::Missing { successor },
             "retyped" => Deviation::Retyped { kinds: ValueKinds(read_int(number)) },
             "new_value" => Deviation::NewValue { hash: read_int(number), shown: text },
-            "clearing" => Deviation::Clearing { field: text? },
+            "clearing" => Deviation::Clearing { field: text?, successor },
             _ => return None,
         };
         Some(Self {

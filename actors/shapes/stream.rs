@@ -124,9 +124,25 @@ impl StreamShape {
                 self.learn(at, read, document.members[read.parent].maps.0, visit.now);
             }
         }
+        if verdict.held_for.is_none() && visit.is_mapped && visit.held_since.is_some() {
+            self.forget_mended(visit.now);
+        }
         document.members.iter_mut().for_each(|read| read.is_counted = true);
         document.is_fresh = false;
         verdict
+    }
+
+    /// Ends the suspicions from before the start that have not held this document again. Another document raises them anew if it must.
+    /// The other kinds have facts that a document does not show.
+    fn forget_mended(&mut self, now: Timestamp) {
+        for member in &mut self.members {
+            let is_mended = |one: &mut Box<Suspicion>| {
+                one.held_at.is_none() && matches!(one.deviation, Deviation::Missing { .. } | Deviation::NewValue { .. })
+            };
+            if member.suspicion.take_if(is_mended).is_some() {
+                (member.settled_at, self.is_dirty) = (now, true);
+            }
+        }
     }
 
     /// Notes a deviation. Returns false if the mapping was adapted to it, so that the document goes on.
@@ -246,8 +262,7 @@ impl StreamShape {
         if read.present > 0 && member.counts.present == 1 {
             let parent = member.parent;
             for other in self.members.iter_mut().filter(|other| other.parent == parent) {
-                if let Some(Suspicion { deviation: Deviation::Missing { successor: Some(path) }, .. }) =
-                    other.suspicion.as_deref()
+                if let Some(path) = other.suspicion.as_ref().and_then(|one| one.deviation.successor())
                     && path.split('.').next() == Some(&read.name)
                 {
                     other.accept(now);

@@ -279,6 +279,14 @@ fn an_absent_member_empties_a_field_only_on_the_word_of_a_witness() {
 }
 
 #[test]
+fn a_member_that_would_empty_a_field_has_its_successor_named_without_any_history() {
+    let mut system = System::new(CUSTOMER);
+    assert!(system.sync(&USUAL.replace("phone", "telephone"), true, None).is_some());
+    system.shapes.hear_witnesses(&"phone".into(), Some(false), system.now);
+    assert_eq!(system.list_due(), ["`phone` is missing; it is probably `telephone` now"]);
+}
+
+#[test]
 fn without_a_witness_a_later_message_shows_that_the_member_is_still_sent() {
     let without = r#""total": "1", "status": "paid""#;
     let mut system = System::new(CUSTOMER).learn(5, without).learn(5, USUAL);

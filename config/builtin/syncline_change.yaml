@@ -37,7 +37,9 @@ states:
       reason: >-
         syncline_change.title + ' has changed what it sends: ' + join(syncline_change.changes, '; ')
         + '. What depends on this is held, and goes on by itself once you have deployed a corrected mapping.'
-        + ' If you accept the change instead, the mapping runs as it is: a missing member then counts as empty, also in other systems.'
+        + ' If you accept the change instead, the mapping runs as it is'
+        + (syncline_change.labels.exists(one, one.endsWith(' is missing')) ? ', and a missing member counts as empty, also in other systems' : '')
+        + (syncline_change.labels.exists(one, one.endsWith(' now')) ? '. Compare the values first: an amount may be in cents now.' : '.')
       owner_by: syncline_change.owner
       choices:
         Accept the change: {to: accepted, ask: reason}

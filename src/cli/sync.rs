@@ -10,9 +10,11 @@ use std::time::Duration;
 
 use syncline_actors::format::{Dialect, FormatKind};
 use syncline_api::{
+    ExceptionInfo,
     FirstSync, Page, SYNC_COUNT_MAX, SyncDecisions, SyncPlan, SyncRow, SyncStep, render_sync_csv,
 };
 use syncline_ingress::unpack::{NamedFile, UNPACKED_MAX, Unpacker, WantedData, must_open};
+use syncline_model::builtin::SYSTEM_CHANGE;
 
 use super::CliError;
 use super::client::{Client, NodeOptions};
@@ -138,8 +140,15 @@ impl SyncCommand {
 async fn take_step(args: &StepArgs, step: &SyncStep, out: Printer) -> Result<(), CliError> {
     let (client, path) = (Client::new(&args.to)?, ["v1", "sync", &args.process]);
     let mut sync: FirstSync = client.post(&path, step).await?;
-    let progress = ProgressLine::start("waiting");
+    let (progress, mut is_told) = (ProgressLine::start("waiting"), false);
     while let Some(doing) = describe_progress(&sync, step).filter(|_| !args.no_wait) {
+        // A listing that is held for a change of its system ends only when somebody has seen to that.
+        let query = [("kind", SYSTEM_CHANGE.to_owned())];
+        if let Ok(Page::<ExceptionInfo> { items, .. }) = client.get(&["v1", "exceptions"], &query).await
+            && let Some(change) = items.first().filter(|_| !std::mem::replace(&mut is_told, true))
+        {
+            super::output::note(format_args!("This may wait for {}: {}", change.entity, change.summary));
+        }
         progress.set_message(doing);
         tokio::time::sleep(POLL_INTERVAL).await;
         sync = client.get_with_retries(&path, PATIENCE).await?;

@@ -17,7 +17,10 @@ use syncline_shapes::ShapeChange;
 use super::{ShapeWatch, WatchedSystem, list_heads};
 use crate::polls::event;
 
-/// Time between two renewals of a note, and the time after which one no longer counts. A node that has started knows by then what it holds.
+/// The time after which a node that has started has looked at all its held calls and messages.
+const WARM_UP: Duration = Duration::from_secs(25);
+
+/// Time between two renewals of a note, and the time after which one no longer counts.
 const RENEW: Duration = Duration::from_secs(25);
 const EXPIRY: Duration = Duration::from_secs(75);
 
@@ -60,7 +63,7 @@ impl ShapeWatch {
         let open = newest.filter(|(_, state)| state.ending.is_none());
         let known = open.as_ref().map(|(_, state)| read_texts(state, "labels")).unwrap_or_default();
         let due = self.list_due(name, false);
-        let is_unsure = now.since(self.started_at) < EXPIRY
+        let is_unsure = now.since(self.started_at) < WARM_UP
             && self.list_doors_of(name).any(|shapes| shapes.has_idle_suspicions());
         let is_mended = |label: &&str| due.iter().all(|change| change.label != *label);
         let has_fewer = !due.is_empty()
