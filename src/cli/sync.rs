@@ -143,7 +143,7 @@ async fn take_step(args: &StepArgs, step: &SyncStep, out: Printer) -> Result<(),
     let (progress, mut is_told) = (ProgressLine::start("waiting"), false);
     while let Some(doing) = describe_progress(&sync, step).filter(|_| !args.no_wait) {
         // A listing that is held for a change of its system ends only when somebody has seen to that.
-        let query = [("kind", SYSTEM_CHANGE.to_owned())];
+        let query = [("kind", SYSTEM_CHANGE)];
         if let Ok(Page::<ExceptionInfo> { items, .. }) = client.get(&["v1", "exceptions"], &query).await
             && let Some(change) = items.first().filter(|_| !std::mem::replace(&mut is_told, true))
         {
