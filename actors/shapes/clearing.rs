@@ -1,4 +1,5 @@
-//! Keeps a missing member from emptying a field of master data, also a member that is often absent.
+//! Keeps a missing member from emptying or changing a field of master data, also a member that is often absent. A value that the mapping
+//! does not name, after only such that it names, is treated alike.
 //!
 //! Such a document waits until something shows that the system still sends the member: a later document, or a *witness*, which is another
 //! record that has a value in that field and is read for this purpose.
@@ -9,9 +10,10 @@ use std::time::Duration;
 use syncline_expr::trace::{ITEMS, MemberRead, ReadLog, ValueKinds};
 use syncline_model::id::EntityId;
 use syncline_model::time::Timestamp;
-use syncline_model::value::{SmolStr, Value};
+use syncline_model::value::SmolStr;
 
-use crate::member::{Deviation, FAMILIAR, KNOWN, PATIENCE};
+use crate::fields::FieldLoss;
+use crate::member::{Deviation, FAMILIAR, KNOWN, MemberShape, PATIENCE};
 use crate::names::{is_similar, is_token};
 use crate::system::{HeldDocument, SystemShapes, SystemState, Visit};
 
@@ -34,8 +36,10 @@ struct AbsentMember {
     stream: Arc<str>,
     at: usize,
     read: MemberRead,
-    /// The number of its values so far, if no document has lacked it; else zero.
+    /// The number of its values so far, if no document before the present run has lacked it; else zero.
     unbroken: u32,
+    /// Set if it is there, but with this unknown value.
+    value: Option<SmolStr>,
 }
 
 /// A field for which other records are to be read.
@@ -45,40 +49,46 @@ pub struct WitnessRequest {
     pub record: EntityId,
     /// The field's path.
     pub field: SmolStr,
-}
-
-fn is_blank(value: &Value) -> bool {
-    match value {
-        Value::Map(entries) => entries.values().all(is_blank),
-        Value::Bool(_) | Value::Int(_) | Value::Decimal(_) => false,
-        other => ValueKinds::of(other) == ValueKinds::EMPTY,
-    }
-}
-
-/// Returns the paths of the `fields` that have a value and would lose it to `data`. A field that `data` does not mention stays.
-pub fn list_cleared(data: &Value, fields: &Value) -> Vec<SmolStr> {
-    fn add_lost(path: &str, old: &Value, new: Option<&Value>, lost: &mut Vec<SmolStr>) {
-        match (old, new) {
-            (Value::Map(entries), Some(new @ Value::Map(_))) if !is_blank(new) => {
-                entries
-                    .iter()
-                    .for_each(|(name, old)| add_lost(&format!("{path}.{name}"), old, new.get(name), lost));
-            }
-            _ if !is_blank(old) && new.is_none_or(is_blank) => lost.push(path.into()),
-            _ => {}
-        }
-    }
-    let mut lost = Vec::new();
-    for (name, new) in data.as_map().into_iter().flatten() {
-        fields.get(name).into_iter().for_each(|old| add_lost(name, old, Some(new), &mut lost));
-    }
-    lost
+    /// The way in which it would lose its value.
+    pub loss: FieldLoss,
 }
 
 impl SystemState {
+    fn get_member(&self, absent: &AbsentMember) -> &MemberShape {
+        &self.streams[&absent.stream].members[absent.at]
+    }
+
+    /// Returns the member that most likely causes a loss, unless the system has shown `since` that it still sends it. A witness settles a
+    /// wrong suspicion at once, so more members are suspected if one `can_witness`.
+    fn find_suspect<'a>(&self, absences: &'a Absences, (loss, field): (FieldLoss, &str), can_witness: bool, since: Timestamp) -> Option<&'a AbsentMember> {
+        let name = field.rsplit('.').next().unwrap_or_default();
+        if self.proven.get(field).is_some_and(|at| *at >= since) || absences.empty.iter().any(|empty| is_similar(empty, name)) {
+            return None;
+        }
+        let is_namesake = |one: &AbsentMember| one.value.is_none() && is_similar(&one.read.name, name);
+        let has_namesake = loss == FieldLoss::Emptied && absences.members.iter().any(is_namesake);
+        let is_suspect = |one: &&AbsentMember| {
+            let (member, is_seen) = (self.get_member(one), || self.has_seen(&one.read.name));
+            // A member that was never there may be misspelt, until the mapping has done without it for a while.
+            let is_untried = member.counts.absent <= FAMILIAR || member.suspicion.is_some();
+            match (loss, can_witness) {
+                _ if has_namesake => is_namesake(one),
+                _ if one.value.is_some() => can_witness && one.unbroken >= KNOWN,
+                (FieldLoss::Emptied, true) => is_untried || is_seen(),
+                (FieldLoss::Emptied, false) => absences.empty.is_empty() && is_seen(),
+                (FieldLoss::Shortened, true) => is_seen(),
+                (FieldLoss::Shortened, false) | (FieldLoss::Replaced, true) => one.unbroken >= KNOWN || member.suspicion.is_some(),
+                (FieldLoss::Replaced, false) => one.unbroken >= FAMILIAR,
+            }
+        };
+        let suspects = absences.members.iter().filter(is_suspect);
+        let suspects = suspects.filter(|one| one.value.is_some() || self.get_member(one).seen_at <= since);
+        suspects.max_by_key(|one| (self.get_member(one).suspicion.is_some(), one.unbroken))
+    }
+
     /// Returns the likely new path of an absent member. Its own stream may be too young to know which names are new.
     fn guess_successor(&self, absent: &AbsentMember) -> Option<SmolStr> {
-        let own = &self.streams[&absent.stream].members[absent.at];
+        let own = self.get_member(absent);
         let had_it = self.streams.values().flat_map(|stream| {
             let namesakes = stream.members.iter().filter(|one| one.name == own.name && one.counts.values > 0);
             namesakes.filter_map(|one| Some((one.counts.values, stream.members[one.parent].names.as_deref()?)))
@@ -106,87 +116,61 @@ impl SystemShapes {
         self.passed.get().filter(|passed| passed.has_master_data)?;
         let mut found = Absences::default();
         let is_absent = |read: &MemberRead| read.present == 0 && read.lacking.is_some() && read.name != ITEMS;
+        let is_unnamed = |read: &MemberRead| !read.values.is_empty() && read.values.iter().all(|one| !one.is_named);
         for document in &log.documents {
             let empty = document.members.iter().filter(|read| read.kinds == ValueKinds::EMPTY);
             found.empty.extend(empty.map(|read| read.name.clone()));
-            if !document.members.iter().any(is_absent) {
+            if !document.members.iter().any(|read| is_absent(read) || is_unnamed(read)) {
                 continue;
             }
             let mut state = self.state.lock();
+            state.borrow_shapes(document, self);
             let stream = state.find_stream(&document.stream)?;
             for (read, at) in document.members.iter().zip(stream.locate(document, &self.free)) {
-                let Some((at, member)) = at.filter(|_| is_absent(read)).map(|at| (at, &stream.members[at]))
-                else {
-                    continue;
-                };
-                if !member.is_free && !member.is_waived {
-                    let unbroken =
-                        if member.counts.absent <= read.is_counted.into() { member.counts.values } else { 0 };
-                    found.members.push(AbsentMember {
-                        stream: document.stream.clone(),
-                        at,
-                        read: read.clone(),
-                        unbroken,
-                    });
+                let Some((at, member)) = at.map(|at| (at, &stream.members[at])) else { continue };
+                let is_novel = is_unnamed(read) && (member.is_always_named() || member.suspicion.is_some());
+                if (is_absent(read) || is_novel) && !member.is_free && !member.is_waived {
+                    let unbroken = if is_novel || member.counts.absent <= member.run.0 { member.counts.values } else { 0 };
+                    let value = read.values.first().filter(|_| is_novel).map(|one| one.text.clone());
+                    found.members.push(AbsentMember { stream: document.stream.clone(), at, read: read.clone(), unbroken, value });
                 }
             }
         }
         (!found.members.is_empty()).then_some(found)
     }
 
-    /// Returns why a document that would empty these fields must wait. `record` is given if witnesses can be read for it.
+    /// Returns why a document with these losses must wait. `record` is given if witnesses can be read for it.
     pub fn judge_clearing(
         &self,
         absences: &Absences,
-        fields: &[SmolStr],
+        losses: &[(FieldLoss, SmolStr)],
         record: Option<&EntityId>,
         visit: Visit,
     ) -> Option<HeldDocument> {
         let mut state = self.state.lock();
         let since = visit.held_since.unwrap_or(Timestamp(i64::MAX));
-        fields.iter().find_map(|field| {
-            let name = field.rsplit('.').next().unwrap_or_default();
-            if state.proven.get(field).is_some_and(|at| *at >= since)
-                || absences.empty.iter().any(|empty| is_similar(empty, name))
-            {
-                return None;
+        losses.iter().find_map(|(loss, field)| {
+            let suspect = state.find_suspect(absences, (*loss, field), record.is_some(), since)?;
+            let successor = state.guess_successor(suspect).filter(|_| suspect.value.is_none());
+            let known = state.get_member(suspect).suspicion.as_deref();
+            // The field that has made a suspicion firm stays its subject.
+            let firm = known.filter(|one| one.is_firm && one.held_at.is_some()).map(|one| one.deviation.clone());
+            let is_asked = firm.is_some() || state.witnesses.iter().any(|(known, _)| known.field == *field);
+            if let Some(record) = record.filter(|_| !is_asked) {
+                state.witnesses.push((WitnessRequest { record: record.clone(), field: field.clone(), loss: *loss }, None));
             }
-            let mut suspects: Vec<_> =
-                absences.members.iter().filter(|one| is_similar(&one.read.name, name)).collect();
-            // A witness settles a wrong suspicion at once. Without one, an empty member is the likelier cause.
-            if suspects.is_empty() && (record.is_some() || absences.empty.is_empty()) {
-                // A member that was never there may be misspelt, until the mapping has done without it for a while.
-                let is_untried = |one: &AbsentMember| {
-                    let member = &state.streams[&one.stream].members[one.at];
-                    record.is_some() && (member.counts.absent <= FAMILIAR || member.suspicion.is_some())
-                };
-                suspects = absences
-                    .members
-                    .iter()
-                    .filter(|one| state.has_seen(&one.read.name) || is_untried(one))
-                    .collect();
-            }
-            suspects.retain(|one| state.streams[&one.stream].members[one.at].seen_at <= since);
-            let suspect = suspects.into_iter().max_by_key(|one| {
-                (state.streams[&one.stream].members[one.at].suspicion.is_some(), one.unbroken)
-            })?;
-            if let Some(record) =
-                record.filter(|_| state.witnesses.iter().all(|(known, _)| known.field != *field))
-            {
-                state.witnesses.push((WitnessRequest { record: record.clone(), field: field.clone() }, None));
-            }
-            let successor = state.guess_successor(suspect);
             let stream = state.streams.get_mut(&suspect.stream)?;
             let member = &mut stream.members[suspect.at];
             let is_strict = member.suspicion.as_ref().is_some_and(|known| !known.is_lenient)
-                || suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN };
+                || (suspect.value.is_none() && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN });
             member.run.1 += u32::from(visit.held_since.is_none() && record.is_none());
             let is_firm =
                 member.run.1 >= CLEARED_MAX || member.suspicion.as_ref().is_some_and(|known| known.is_firm);
             if record.is_none() && !is_strict && !is_firm && visit.now.since(since) >= PATIENCE {
                 return None;
             }
-            let deviation = (Deviation::Clearing { field: field.clone(), successor }, is_firm);
+            let value = suspect.value.clone().map(|value| if is_token(&value) { value } else { SmolStr::default() });
+            let deviation = (firm.unwrap_or_else(|| Deviation::Clearing { field: field.clone(), successor, value }), is_firm);
             stream.suspect(suspect.at, deviation, &suspect.read, visit.held_since.is_none(), visit);
             stream.members[suspect.at].suspicion.as_mut()?.is_lenient = !is_strict;
             Some(HeldDocument { label: stream.write_label(suspect.at)? })
@@ -211,7 +195,7 @@ impl SystemShapes {
         .collect()
     }
 
-    /// Takes the word of the witnesses that were read from `asked_at` on: whether one still has the field, or `None` if there is no other
+    /// Takes the word of the witnesses that were read from `asked_at` on: whether they have kept the field as it was, or `None` if there is no other
     /// record with a value in it.
     pub fn hear_witnesses(&self, field: &SmolStr, has_field: Option<bool>, asked_at: Timestamp) {
         let state = &mut *self.state.lock();

@@ -12,6 +12,7 @@
 //! person is told only if it lasts, or if it is *firm*. `member.rs` has these rules, and `clearing.rs` those for a sync's values.
 
 mod clearing;
+mod fields;
 mod member;
 mod names;
 mod passed;
@@ -20,7 +21,8 @@ mod stored;
 mod stream;
 mod system;
 
-pub use clearing::{Absences, WitnessRequest, list_cleared};
+pub use clearing::{Absences, WitnessRequest};
+pub use fields::{FieldLoss, list_losses};
 pub use passed::ProcessReads;
 pub use report::ShapeChange;
 pub use syncline_expr::trace::{ReadLog, note_declared, note_document};

@@ -11,7 +11,7 @@ use syncline_model::value::{Entries, SmolStr, Value};
 
 use crate::names::{NameFilter, is_similar, is_token};
 
-/// A member that this many documents have had, and none has lacked, is always there.
+/// A member that has had this many values, and that no document has lacked, is always there.
 pub(crate) const USUAL: u32 = 200;
 
 /// Fewer values show that too, if the system has also sent it empty, or if another member takes its place.
@@ -43,8 +43,8 @@ pub(crate) enum Deviation {
     Retyped { kinds: ValueKinds },
     /// It has the value with this hash, which the mapping does not name. `shown` is the value, if it may be shown.
     NewValue { hash: u16, shown: Option<SmolStr> },
-    /// It is absent, and this field of a record would be emptied.
-    Clearing { field: SmolStr, successor: Option<SmolStr> },
+    /// It is absent, or has the unknown `value`, and this field of a record would lose its own. `value` is empty if it may not be shown.
+    Clearing { field: SmolStr, successor: Option<SmolStr>, value: Option<SmolStr> },
 }
 
 impl Deviation {
@@ -107,6 +107,8 @@ pub(crate) struct MemberShape {
     pub(crate) seen_at: Timestamp,
     /// The number of documents in a row that have lacked it, and of those among them that have emptied a field.
     pub(crate) run: (u32, u32),
+    /// True if the mapping has named all its values up to some document, and none since.
+    pub(crate) is_novel: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -178,7 +180,7 @@ impl MemberShape {
                 .find_map(|(name, value)| self.find_nested(name, value)),
         };
         let is_familiar = values >= FAMILIAR && (self.kinds.has(ValueKinds::EMPTY) || alike.len() == 1);
-        let is_always_there = absent == 0 && (present >= USUAL || is_familiar);
+        let is_always_there = absent == 0 && (values >= USUAL || is_familiar);
         let (run, _) = self.run;
         let is_mostly_there = present >= USUAL.max(absent.saturating_sub(run));
         let is_suspected =
@@ -212,6 +214,11 @@ impl MemberShape {
         Some((Deviation::Retyped { kinds: new }, is_amount))
     }
 
+    /// Returns true if the mapping has named all its values, except those of the present run.
+    pub(crate) fn is_always_named(&self) -> bool {
+        self.is_novel || (self.counts.named > 0 && self.counts.named >= self.counts.present)
+    }
+
     /// Returns true if its values are a few that repeat.
     pub(crate) fn is_choice(&self) -> bool {
         self.counts.values >= FAMILIAR && self.values.len() <= VALUES_MAX && self.counts.named > 0
@@ -243,6 +250,9 @@ impl MemberShape {
     /// is now worth storing again.
     pub(crate) fn learn(&mut self, read: &MemberRead, maps: u32, now: Timestamp) -> bool {
         let before = (self.kinds, self.values.len(), self.rank());
+        if !read.is_counted && !read.values.is_empty() {
+            self.is_novel = self.is_always_named() && read.values.iter().all(|value| !value.is_named);
+        }
         let counts = &mut self.counts;
         if !read.is_counted && read.present > 0 {
             let values = read.present.min(maps.max(1));
@@ -301,6 +311,7 @@ impl MemberShape {
     pub(crate) fn accept(&mut self, now: Timestamp) {
         match self.suspicion.as_deref().map(|suspicion| &suspicion.deviation) {
             Some(Deviation::Missing { .. } | Deviation::Clearing { .. }) => {
+                self.is_novel = false;
                 (self.counts, self.run, self.is_waived) = (MemberCounts::default(), (0, 0), true);
             }
             Some(Deviation::Retyped { .. }) => (self.kinds, self.counts.typed) = (ValueKinds::default(), 0),

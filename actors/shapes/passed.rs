@@ -14,6 +14,8 @@ pub struct ProcessReads {
     paths: BTreeMap<String, BTreeMap<String, Vec<ProcessRead>>>,
     /// True if one of those processes passes its fields on to other systems.
     pub has_master_data: bool,
+    /// For each operation that reads one record of a sync, the one that lists them.
+    pub listed_by: BTreeMap<String, String>,
 }
 
 #[derive(Debug)]

@@ -82,10 +82,12 @@ impl StreamShape {
     pub(crate) fn write_label(&self, at: usize) -> Option<String> {
         let MemberShape { name, suspicion, .. } = &self.members[at];
         Some(match &suspicion.as_ref()?.deviation {
-            Deviation::Missing { .. } | Deviation::Clearing { .. } => format!("`{name}` is missing"),
+            Deviation::Missing { .. } | Deviation::Clearing { value: None, .. } => format!("`{name}` is missing"),
             Deviation::Retyped { kinds } => format!("`{name}` is {} now", describe_kinds(*kinds)),
-            Deviation::NewValue { shown: Some(value), .. } => format!("`{name}` has the new value `{value}`"),
-            Deviation::NewValue { shown: None, .. } => format!("`{name}` has a new value"),
+            Deviation::NewValue { shown: Some(value), .. } | Deviation::Clearing { value: Some(value), .. } if !value.is_empty() => {
+                format!("`{name}` has the new value `{value}`")
+            }
+            Deviation::NewValue { .. } | Deviation::Clearing { .. } => format!("`{name}` has a new value"),
         })
     }
 }
@@ -120,7 +122,10 @@ impl SystemShapes {
                         ("missing_field", format!("; it is probably `{path}` now"))
                     }
                     Deviation::Missing { .. } => ("missing_field", String::new()),
-                    Deviation::Clearing { field, .. } => ("missing_field", format!(", which would empty the field `{field}`")),
+                    Deviation::Clearing { field, value, .. } => {
+                        let kind = if value.is_some() { "new_enum_value" } else { "missing_field" };
+                        (kind, format!(", which would change the field `{field}`"))
+                    }
                     Deviation::Retyped { .. } => {
                         ("type_change", format!(", and was {}", describe_kinds(member.kinds)))
                     }

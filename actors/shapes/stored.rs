@@ -42,6 +42,7 @@ impl Suspicion {
             ("kind", Value::from(kind)),
             ("number", Value::Int(number)),
             ("text", text),
+            ("value", if let Deviation::Clearing { value: Some(value), .. } = &self.deviation { Value::Text(value.clone()) } else { Value::Null }),
             ("successor", self.deviation.successor().cloned().map_or(Value::Null, Value::Text)),
             ("since", Value::Int(self.since.0)),
             ("is_firm", Value::Bool(self.is_firm)),
@@ -56,7 +57,7 @@ impl Suspicion {
             "missing" => Deviation::Missing { successor },
             "retyped" => Deviation::Retyped { kinds: ValueKinds(read_int(number)) },
             "new_value" => Deviation::NewValue { hash: read_int(number), shown: text },
-            "clearing" => Deviation::Clearing { field: text?, successor },
+            "clearing" => Deviation::Clearing { field: text?, successor, value: read_text(value, "value") },
             _ => return None,
         };
         Some(Self {

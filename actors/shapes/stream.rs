@@ -212,6 +212,7 @@ impl StreamShape {
         let Some(suspicion) = member.suspicion.as_deref_mut() else { return false };
         let (is_as_before, successor) = match &suspicion.deviation {
             Deviation::Missing { successor } => (read.present > 0, successor.clone()),
+            Deviation::Clearing { value: Some(_), .. } => (read.values.iter().any(|one| one.is_named), None),
             Deviation::Clearing { .. } => {
                 // Whatever the witnesses have said, the system still sends it.
                 suspicion.is_firm &= read.present == 0 || !is_new;

@@ -6,20 +6,20 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use syncline_expr::trace::{DocumentReads, ReadLog};
+use syncline_expr::trace::{DocumentReads, ITEMS, ReadLog};
 use syncline_model::document::{Fields, Item};
 use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
 use crate::clearing::WitnessRequest;
-use crate::member::{Deviation, MemberShape};
+use crate::member::{Deviation, FAMILIAR, MemberShape};
 use crate::passed::ProcessReads;
 use crate::stream::StreamShape;
 
 /// Maximum number of streams of a system. Their names come from the integration's files.
 const STREAMS_MAX: usize = 2048;
 
-/// Time between two calls that ask whether a change is still there.
+/// Time between two calls that ask whether a change is still there. The first ones come sooner, since one answer may be garbled.
 const TRY_EVERY: Duration = Duration::from_secs(20);
 
 /// The way by which a system's documents arrive.
@@ -115,6 +115,33 @@ impl SystemState {
         self.streams.get_mut(name)
     }
 
+    /// Gives the members of a sync's reading what its listing has learnt of them. A reading is rare, and must not be the last to know.
+    pub(crate) fn borrow_shapes(&mut self, document: &DocumentReads, shapes: &SystemShapes) -> Option<()> {
+        let find_operation = |stream: &str| stream.split(' ').next().unwrap_or_default().to_owned();
+        let listed_by = &shapes.passed.get().filter(|passed| passed.has_master_data)?.listed_by;
+        let list = listed_by.get(&find_operation(&document.stream))?;
+        let places = self.find_stream(&document.stream)?.locate(document, &shapes.free);
+        for at in places.into_iter().flatten().skip(1) {
+            let stream = &self.streams[&document.stream];
+            let (own, around) = (&stream.members[at], &stream.members[stream.members[at].parent].name);
+            if own.counts.present >= FAMILIAR || own.counts.absent > own.run.0 || own.settled_at.0 > 0 {
+                continue;
+            }
+            let listings = self.streams.iter().filter(|(name, _)| find_operation(name) == *list).map(|(_, one)| &one.members);
+            let namesakes = listings.flat_map(|all| all.iter().filter(|one| one.name == own.name).map(move |one| (one, &all[one.parent])));
+            let namesakes = namesakes.filter(|(_, parent)| parent.name == *around || parent.name == ITEMS);
+            let best = namesakes.filter(|(one, _)| one.counts.values > own.counts.values).max_by_key(|(one, _)| one.counts.values);
+            let Some((known, names)) = best.map(|(one, parent)| (one.clone(), parent.names.clone())) else { continue };
+            let members = &mut self.streams.get_mut(&document.stream)?.members;
+            let own = &mut members[at];
+            (own.counts, own.kinds, own.values) = (known.counts, known.kinds.and(own.kinds), known.values);
+            (own.run.0, own.is_novel) = (known.run.0, known.is_novel);
+            let parent = own.parent;
+            names.into_iter().for_each(|names| members[parent].names.get_or_insert_default().merge(&names));
+        }
+        Some(())
+    }
+
     /// Returns the label of a member that is gone from another stream, if a document lacks it too. Its own stream may be too rare to tell.
     fn find_shared_change(&mut self, document: &DocumentReads, free: &FreeMembers) -> Option<String> {
         if !self.has_held {
@@ -190,6 +217,7 @@ impl SystemShapes {
         let mut held = None;
         for document in log.documents.iter_mut().filter(|document| document.is_fresh) {
             let mut state = self.state.lock();
+            state.borrow_shapes(document, self);
             if let Some(label) = state.find_shared_change(document, &self.free) {
                 return Some(HeldDocument { label });
             }
@@ -200,6 +228,23 @@ impl SystemShapes {
             state.has_held |= held.is_some();
         }
         held
+    }
+
+    /// Returns why a call waits whose mapping has failed with `problem`, if that is for a member which every answer so far had.
+    pub fn judge_failure(&self, log: &ReadLog, problem: &str, visit: Visit) -> Option<HeldDocument> {
+        let (path, _) = problem.split_once("there is no `")?.1.split_once('`')?;
+        let mut state = self.state.lock();
+        log.documents.iter().rev().find_map(|document| {
+            let stream = state.find_stream(&document.stream)?;
+            let (read, at) = document.members.iter().zip(stream.locate(document, &self.free)).find_map(|(read, at)| {
+                let member = &stream.members[at?];
+                let is_usual = member.counts.present > 0 && member.counts.absent == 0 && !member.is_free;
+                let is_cause = read.present == 0 && read.lacking.is_some() && path.split('.').any(|name| name == read.name);
+                (is_usual && is_cause).then_some((read, at?))
+            })?;
+            stream.suspect(at, (Deviation::Missing { successor: None }, false), read, visit.held_since.is_none(), visit);
+            Some(HeldDocument { label: stream.write_label(at)? })
+        })
     }
 
     /// Returns true if a call that is held for `label` need not be made again yet. One that `may_try` asks the system now and then.
@@ -213,7 +258,7 @@ impl SystemShapes {
                 };
                 let Some(tried_at) = suspicion.tried_at else { continue };
                 suspicion.held_at = Some(now);
-                if may_try && now.since(tried_at) >= TRY_EVERY {
+                if may_try && now.since(tried_at) >= tried_at.since(suspicion.since).min(TRY_EVERY) {
                     suspicion.tried_at = Some(now);
                     return false;
                 }

@@ -37,6 +37,7 @@ impl System {
         let (mut passed, reader) = (ProcessReads::default(), Expr::compile("data.whole.fax", &Names::new(["data"])).unwrap());
         passed.add_expressions(("customer", "seen"), "data", &[reader]);
         passed.has_master_data = true;
+        passed.listed_by.insert("get".to_owned(), "list".to_owned());
         shapes.activate(passed);
         let mapping = Expr::compile(mapping, &Names::new(["body"])).unwrap();
         Self { shapes, mapping, now: Timestamp(1_000_000), sent: 0 }
@@ -88,7 +89,7 @@ impl System {
         let (absences, visit) =
             (self.shapes.list_absences(&log), Visit { now: self.now, held_since, is_mapped: true });
         assert_eq!(self.shapes.judge(&mut log, visit), None);
-        let cleared = list_cleared(&mapped.unwrap(), &json(r#"{"phone": "+49 40 1"}"#));
+        let cleared = list_losses(&mapped.unwrap(), &json(r#"{"phone": "+49 40 1"}"#));
         let record = EntityId::new("customer", "1").unwrap();
         self.shapes
             .judge_clearing(&absences?, &cleared, Some(&record).filter(|_| can_read), visit)
@@ -287,6 +288,44 @@ fn a_member_that_would_empty_a_field_has_its_successor_named_without_any_history
 }
 
 #[test]
+fn a_witness_is_asked_about_a_part_of_a_text_and_about_an_unknown_value() {
+    let mapping = "{'id': body.id, 'phone': body.kind == 'fixed' ? default(body.area, '') + body.line : 'none'}";
+    let usual = r#""kind": "fixed", "area": "+49 40", "line": " 1""#;
+    let changes = [
+        (r#""area": "+49 40", "#, "", FieldLoss::Shortened, "`area` is missing"),
+        ("fixed", "landline", FieldLoss::Replaced, "`kind` has the new value `landline`"),
+    ];
+    for (old, new, loss, label) in changes {
+        let mut system = System::new(mapping).learn(5, usual);
+        (0..2).for_each(|_| assert_eq!(system.sync(&usual.replace(old, new), true, None).as_deref(), Some(label)));
+        assert_eq!(system.shapes.take_witness_requests(system.now)[0].loss, loss);
+        assert_eq!(system.sync(&usual.replace(" 1", " 2"), true, None), None);
+    }
+}
+
+#[test]
+fn a_reading_knows_what_the_listing_has_learnt() {
+    let mut system = System::new(CUSTOMER);
+    let rows: Vec<_> = (0..20).map(|id| format!(r#"{{"id": {id}, {USUAL}}}"#)).collect();
+    let (body, mut log) = (json(&format!("[{}]", rows.join(", "))), ReadLog::default());
+    let list = Expr::compile(&format!("all.map(body, {CUSTOMER})"), &Names::new(["all"])).unwrap();
+    log.trace(Some("list found".into()), || {
+        note_document(&body);
+        list.eval(&Scope::new().with("all", &body)).unwrap()
+    });
+    assert_eq!(system.shapes.judge(&mut log, Visit { now: system.now, held_since: None, is_mapped: true }), None);
+    assert_eq!(system.send(&USUAL.replace(r#""paid""#, "{\"is\": 1}")).unwrap(), "`status` is a map now");
+}
+
+#[test]
+fn a_call_waits_for_a_member_without_which_its_mapping_fails() {
+    let mut system = System::new(CUSTOMER).learn(1, USUAL);
+    let ((log, _), visit) = (system.trace(r#""phone": "1""#), Visit { now: system.now, held_since: None, is_mapped: false });
+    assert_eq!(system.shapes.judge_failure(&log, "the order is locked", visit), None);
+    assert_eq!(system.shapes.judge_failure(&log, "there is no `body.status`", visit).unwrap().label, "`status` is missing");
+}
+
+#[test]
 fn without_a_witness_a_later_message_shows_that_the_member_is_still_sent() {
     let without = r#""total": "1", "status": "paid""#;
     let mut system = System::new(CUSTOMER).learn(5, without).learn(5, USUAL);
@@ -296,7 +335,7 @@ fn without_a_witness_a_later_message_shows_that_the_member_is_still_sent() {
     let mut system = system.learn(1, USUAL);
     assert_eq!(system.sync(without, false, since), None);
     (0..3).for_each(|_| assert!(system.sync(without, false, None).is_some()));
-    assert_eq!(system.list_due(), ["`phone` is missing, which would empty the field `phone`"]);
+    assert_eq!(system.list_due(), ["`phone` is missing, which would change the field `phone`"]);
 }
 
 #[test]

@@ -37,7 +37,7 @@ const PAGE: usize = 256;
 
 /// A source or a connector, or both if they have one name.
 #[derive(Debug, Default)]
-struct WatchedSystem {
+struct ShapedSystem {
     title: String,
     owner: Arc<str>,
     /// The region in which its messages wait.
@@ -48,7 +48,7 @@ struct WatchedSystem {
 /// The shapes of an integration's systems.
 #[derive(Debug)]
 pub struct WatchedSystems {
-    by_name: BTreeMap<Arc<str>, WatchedSystem>,
+    by_name: BTreeMap<Arc<str>, ShapedSystem>,
     files: Arc<Files>,
     /// The doors that do not watch yet, each with what processes read of its documents.
     inactive: Vec<(Arc<SystemShapes>, ProcessReads)>,
@@ -57,7 +57,7 @@ pub struct WatchedSystems {
 impl WatchedSystems {
     /// Lists them.
     pub fn of(integration: &Integration) -> Self {
-        let mut by_name = BTreeMap::<_, WatchedSystem>::new();
+        let mut by_name = BTreeMap::<_, ShapedSystem>::new();
         let sources = integration
             .sources
             .values()
@@ -163,7 +163,7 @@ impl ShapeWatch {
         if saves {
             self.save_shapes().await?;
         }
-        let is_suspected = |system: &WatchedSystem| system.doors.iter().any(|shapes| shapes.has_suspicions());
+        let is_suspected = |system: &ShapedSystem| system.doors.iter().any(|shapes| shapes.has_suspicions());
         let mut names = self.open.clone();
         names.extend(
             self.systems

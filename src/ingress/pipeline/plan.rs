@@ -224,7 +224,7 @@ impl VerifiedRequest<'_> {
             _ => watch_mapping(source, event_type, (self.now, None), map),
         };
         let (understood, absences) =
-            watched.map_err(|reason| QuarantineReason::changed(reason, find_target(source, &received)))?;
+            watched.map_err(|reason| QuarantineReason::from_change(reason, find_target(source, &received)))?;
         let understood = understood.map_err(|why| unread(&why))?;
         for (name, count) in understood.dropped.iter().filter(|_| self.stage != IntakeStage::Probing) {
             let items = format!("items `{name}` of {event_type}");

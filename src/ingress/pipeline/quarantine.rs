@@ -168,7 +168,7 @@ impl QuarantineReason {
         Self { class: "schema", reason, drift: Value::Null, meant_for: "".into() }
     }
 
-    pub(super) fn changed(reason: String, meant_for: Option<EntityId>) -> Self {
+    pub(super) fn from_change(reason: String, meant_for: Option<EntityId>) -> Self {
         let meant_for = meant_for.map(|entity| entity.to_string().into()).unwrap_or_default();
         Self { class: super::shapes::CHANGED, reason, drift: Value::Null, meant_for }
     }

@@ -8,7 +8,7 @@ use syncline_model::builtin::letter::Letter;
 use syncline_model::envelope::Envelope;
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
-use syncline_shapes::{Absences, HeldDocument, ReadLog, Visit, list_cleared};
+use syncline_shapes::{Absences, HeldDocument, ReadLog, Visit, list_losses};
 
 use crate::source::SourceDef;
 use crate::{Ingress, ReplayError};
@@ -57,7 +57,7 @@ impl Ingress {
         let Some(copy) = self.messages.read_copy(&message.subject, &source.name).await? else {
             return Ok(None);
         };
-        let cleared = list_cleared(&read_fields(message), &copy);
+        let cleared = list_losses(&read_fields(message), &copy);
         let visit = Visit { now: self.clock.now(), held_since, is_mapped: true };
         Ok(source
             .shapes

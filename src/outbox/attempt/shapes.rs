@@ -12,7 +12,7 @@ use syncline_model::envelope::{Outcome, OutcomeClass};
 use syncline_model::outbox::{AttemptProgress, OutboxRow};
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
-use syncline_shapes::{HeldDocument, ReadLog, Visit, list_cleared};
+use syncline_shapes::{HeldDocument, ReadLog, Visit, list_losses};
 
 use crate::context::ConnectorContext;
 use crate::work::{PendingEffect, StepReport, StepResult, build_outcome};
@@ -41,8 +41,8 @@ fn read_hold(row: &OutboxRow) -> Option<(Timestamp, &str)> {
 pub(super) enum AnswerReading<'r> {
     /// A result. It is given if it is that of the whole effect.
     Mapped(Option<&'r Value>),
-    /// Nothing, which a change may explain.
-    Unmapped,
+    /// Nothing, for this reason. A change may explain that.
+    Unmapped(&'r str),
     /// A refusal or an error, which has a shape of its own.
     Other,
 }
@@ -51,9 +51,10 @@ impl<'r> AnswerReading<'r> {
     pub(super) fn of_attempt(result: &'r AttemptResult) -> Self {
         match result {
             AttemptResult::Ok { result, .. } => Self::Mapped(Some(result)),
-            AttemptResult::Unreadable { .. } | AttemptResult::Unconfirmed(_) => Self::Unmapped,
+            AttemptResult::Unreadable { detail } => Self::Unmapped(detail),
+AttemptResult::Unconfirmed(found) => Self::Unmapped(&found.detail),
             AttemptResult::Retry(advice) if advice.patience.is_some_and(|patience| !patience.is_zero()) => {
-                Self::Unmapped
+                Self::Unmapped(&advice.detail)
             }
             _ => Self::Other,
         }
@@ -63,8 +64,9 @@ impl<'r> AnswerReading<'r> {
         match result {
             ProbeResult::Found(result) => Self::Mapped(Some(result)),
             ProbeResult::Absent => Self::Mapped(None),
-            ProbeResult::Unreadable(_) | ProbeResult::Unconfirmed(_) => Self::Unmapped,
-            ProbeResult::Unknown(advice) if advice.patience.is_some() => Self::Unmapped,
+            ProbeResult::Unreadable(detail) => Self::Unmapped(detail),
+ProbeResult::Unconfirmed(found) => Self::Unmapped(&found.detail),
+            ProbeResult::Unknown(advice) if advice.patience.is_some() => Self::Unmapped(&advice.detail),
             _ => Self::Other,
         }
     }
@@ -117,7 +119,7 @@ impl ConnectorContext {
                 return None;
             }
             AnswerReading::Mapped(result) => (result, true),
-            AnswerReading::Unmapped => (None, false),
+            AnswerReading::Unmapped(_) => (None, false),
         };
         let (shapes, row) = (&self.contract.shapes, &work.row);
         let visit = Visit {
@@ -132,6 +134,9 @@ impl ConnectorContext {
         let record = result.and_then(|result| result.get("record")).zip(subscription);
         let absences = record.and_then(|_| shapes.list_absences(reads));
         let mut held = shapes.judge(reads, visit);
+        if let (None, AnswerReading::Unmapped(problem)) = (&held, reading) {
+            held = shapes.judge_failure(reads, problem, visit);
+        }
         if let (None, Some(absences), Some((record, subscription))) = (&held, absences, record) {
             let copy = match Box::pin(self.deps.states.read_copy(&row.entity, &subscription.system)).await {
                 Ok(copy) => copy?,
@@ -142,7 +147,7 @@ impl ConnectorContext {
                     return Some(StepReport::without_call(work.clone(), ended));
                 }
             };
-            held = shapes.judge_clearing(&absences, &list_cleared(record, &copy), Some(&row.entity), visit);
+            held = shapes.judge_clearing(&absences, &list_losses(record, &copy), Some(&row.entity), visit);
         }
         let ended = Box::pin(self.hold(work, whole, &held?, is_applied)).await;
         Some(StepReport { work: work.clone(), ended, sound: Some(true), throttled: None })

@@ -190,7 +190,7 @@ impl ConnectorContext {
         let take = || self.take_answer(&work, *running, answered);
         let mut ended = if reads.documents.is_empty() { take() } else { reads.trace(None, take) };
         let reading = match (find_result(&ended), &ended) {
-            (None, StepResult::Settled(_)) => AnswerReading::Unmapped,
+            (None, StepResult::Settled(outcome)) => AnswerReading::Unmapped(&outcome.detail),
             (result, _) => AnswerReading::Mapped(result),
         };
         if let Some(held) =

@@ -14,7 +14,7 @@ use syncline_base::deliver::{Deliver as _, Priority};
 pub(super) use syncline_model::builtin::SYSTEM_CHANGE as CHANGE;
 use syncline_shapes::ShapeChange;
 
-use super::{ShapeWatch, WatchedSystem, list_heads};
+use super::{ShapeWatch, ShapedSystem, list_heads};
 use crate::polls::event;
 
 /// The time after which a node that has started has looked at all its held calls and messages.
@@ -133,7 +133,7 @@ impl ShapeWatch {
                 });
             }
         }
-        let Some(WatchedSystem { title, owner, .. }) =
+        let Some(ShapedSystem { title, owner, .. }) =
             self.systems.by_name.get(name).filter(|_| labels.len() > before)
         else {
             return Ok(());

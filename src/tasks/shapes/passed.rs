@@ -48,6 +48,8 @@ fn list_for_connector(connector: &ConnectorDef, catalog: &Catalog) -> ProcessRea
         }
         if let Some(subscription) = connector.subscribes.get(&process.name) {
             reads.has_master_data = true;
+            let operations = subscription.read.as_deref().zip(subscription.list.as_deref());
+            reads.listed_by.extend(operations.map(|(read, list)| (read.to_owned(), list.to_owned())));
             reads.add_record((&process.name, &subscription.name_effect("read")), list_fields(process));
         }
     }

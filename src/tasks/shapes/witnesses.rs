@@ -11,7 +11,7 @@ use syncline_connector::contract::ConnectorDef;
 use syncline_journal::SharedJournal;
 use syncline_outbox::Dispatcher;
 use syncline_routing::Router;
-use syncline_shapes::{WitnessRequest, list_cleared};
+use syncline_shapes::{FieldLoss, WitnessRequest, list_losses};
 
 use super::{LOOK, PAGE, ShapeWatch};
 
@@ -61,7 +61,7 @@ impl Witnesses {
         }
     }
 
-    /// Returns whether other records still have the field; `None` if there are too few to tell.
+    /// Returns whether other records have kept the field; `None` if there are too few to tell.
     async fn ask(&self, connector: &ConnectorDef, request: &WitnessRequest) -> Result<Option<bool>, String> {
         let field = request.field.as_str();
         let Some(subscription) = connector.subscribes.get(request.record.kind()) else { return Ok(None) };
@@ -69,23 +69,25 @@ impl Witnesses {
             .read
             .as_ref()
             .filter(|read| connector.operations.get(*read).is_some_and(|one| one.is_read));
-        let (Some(read), mut emptied) = (read, 0) else { return Ok(None) };
+        let (Some(read), mut lost, mut is_kept) = (read, 0, false) else { return Ok(None) };
         for (id, copy) in self.list_witnesses(subscription, request).await? {
             let result = self.dispatcher.read(&connector.name, read, &Value::map([("id", id)])).await;
             let result = result.map_err(|error| format!("{error:?}"))?;
             // It may be gone, or merged into another.
             let root = field.split('.').next().unwrap_or_default();
             let Some(now) = result.get("record").filter(|now| now.get(root).is_some()) else { continue };
-            let is_lost = |lost: &str| {
-                field.strip_prefix(lost).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-            };
-            if !list_cleared(now, &copy).iter().any(|lost| is_lost(lost)) {
+            let is_it = |lost: &str| field.strip_prefix(lost).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
+            // One unchanged record is proof, except for a part of a text, which may come from a member that it never had.
+            if list_losses(now, &copy).iter().any(|(loss, lost)| *loss <= request.loss && is_it(lost)) {
+                lost += 1;
+            } else if request.loss == FieldLoss::Shortened {
+                is_kept = true;
+            } else {
                 return Ok(Some(true));
             }
-            emptied += 1;
         }
-        // One other record may have been emptied together with this one.
-        Ok((emptied > 1).then_some(false))
+        // One other record may have been edited together with this one.
+        Ok(if lost > 1 { Some(false) } else { is_kept.then_some(true) })
     }
 
     /// Returns the id and the known values of other records that have the field there. Those with a call under way come last, since they
@@ -95,7 +97,7 @@ impl Witnesses {
         subscription: &Subscription,
         request: &WitnessRequest,
     ) -> Result<Vec<(Value, Value)>, String> {
-        let WitnessRequest { record, field } = request;
+        let WitnessRequest { record, field, .. } = request;
         let (mut idle, mut busy, mut after) = (Vec::new(), Vec::new(), None::<EntityId>);
         for _ in 0..PAGES_MAX {
             let heads = self.journal.heads(record.kind(), after.as_ref().map(EntityId::key), PAGE).await;

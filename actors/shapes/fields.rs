@@ -1,0 +1,50 @@
+//! Compares the fields that a system reports with those that it had.
+
+use syncline_expr::trace::ValueKinds;
+use syncline_model::value::{SmolStr, Value};
+
+/// The way in which a field loses its value, the gravest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FieldLoss {
+    /// It becomes empty.
+    Emptied,
+    /// A part of its text remains, as if one of the members of which it is made were missing.
+    Shortened,
+    /// It becomes another text, or true becomes false. Other values are not compared, since a record keeps them in its own form.
+    Replaced,
+}
+
+fn is_blank(value: &Value) -> bool {
+    match value {
+        Value::Map(entries) => entries.values().all(is_blank),
+        Value::Bool(_) | Value::Int(_) | Value::Decimal(_) => false,
+        other => ValueKinds::of(other) == ValueKinds::EMPTY,
+    }
+}
+
+fn add_losses(path: &str, old: &Value, new: Option<&Value>, losses: &mut Vec<(FieldLoss, SmolStr)>) {
+    let loss = match (old, new) {
+        _ if is_blank(old) => return,
+        (_, None) => FieldLoss::Emptied,
+        (_, Some(new)) if is_blank(new) => FieldLoss::Emptied,
+        (Value::Map(entries), Some(new @ Value::Map(_))) => {
+            return entries.iter().for_each(|(name, old)| add_losses(&format!("{path}.{name}"), old, new.get(name), losses));
+        }
+        (Value::Text(old), Some(Value::Text(new))) if old.trim() == new.trim() => return,
+        (Value::Text(old), Some(Value::Text(new))) if old.contains(new.trim()) => FieldLoss::Shortened,
+        (Value::Text(_), Some(Value::Text(_))) => FieldLoss::Replaced,
+        (Value::Bool(old), Some(Value::Bool(new))) if old != new => FieldLoss::Replaced,
+        _ => return,
+    };
+    losses.push((loss, path.into()));
+}
+
+/// Returns the paths of the `fields` that would lose their values to `data`, the gravest first. A field that `data` does not mention stays.
+pub fn list_losses(data: &Value, fields: &Value) -> Vec<(FieldLoss, SmolStr)> {
+    let mut losses = Vec::new();
+    for (name, new) in data.as_map().into_iter().flatten() {
+        fields.get(name).into_iter().for_each(|old| add_losses(name, old, Some(new), &mut losses));
+    }
+    losses.sort();
+    losses
+}
