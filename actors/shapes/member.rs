@@ -21,7 +21,7 @@ pub(crate) const FAMILIAR: u32 = 20;
 pub(crate) const KNOWN: u32 = 3;
 
 /// This many values of other kinds make a kind new.
-const TYPED: u32 = 10;
+pub(crate) const TYPED: u32 = 10;
 
 /// A member that most documents have is gone after this many without it, and after thrice as many as ever before.
 const RUN_MIN: u32 = 50;

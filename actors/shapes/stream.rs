@@ -4,7 +4,7 @@ use syncline_expr::trace::{DocumentReads, HashedMap, ITEMS, MemberRead, ValueKin
 use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
-use crate::member::{Deviation, MemberShape, Siblings, Suspicion, USUAL, hash_value};
+use crate::member::{Deviation, MemberShape, Siblings, Suspicion, TYPED, USUAL, hash_value};
 use crate::names::is_token;
 use crate::system::{FreeMembers, Visit};
 
@@ -95,7 +95,9 @@ impl StreamShape {
         let slot =
             &mut self.recent[usize::try_from(document.fingerprint % RECENT as u64).unwrap_or_default()];
         let is_continued = document.members[0].is_counted;
-        let is_new = (is_continued || std::mem::replace(slot, document.fingerprint) != document.fingerprint)
+        // Some answers are always the same, and their types are learnt all the same.
+        let is_young = self.members[0].counts.present < TYPED;
+        let is_new = (is_continued || is_young || std::mem::replace(slot, document.fingerprint) != document.fingerprint)
             && visit.held_since.is_none();
         let mut verdict = StreamVerdict::default();
         let reads = || document.members.iter().zip(&places).filter_map(|(read, at)| Some((read, (*at)?)));

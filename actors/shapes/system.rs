@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use syncline_expr::trace::{DocumentReads, ITEMS, ReadLog};
-use syncline_model::document::{Fields, Item};
+use syncline_model::document::Item;
 use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
@@ -190,8 +190,8 @@ impl fmt::Debug for SystemShapes {
 
 impl SystemShapes {
     /// Reads the key `may_change` of a system's file.
-    pub fn parse(fields: &mut Fields<'_>, door: DocumentDoor) -> Arc<Self> {
-        let free = fields.optional("may_change").map(|item| FreeMembers::parse(&item)).unwrap_or_default();
+    pub fn parse(may_change: Option<&Item<'_>>, door: DocumentDoor) -> Arc<Self> {
+        let free = may_change.map(FreeMembers::parse).unwrap_or_default();
         Arc::new(Self { door, free, ..Self::default() })
     }
 
@@ -230,16 +230,17 @@ impl SystemShapes {
         held
     }
 
-    /// Returns why a call waits whose mapping has failed with `problem`, if that is for a member which every answer so far had.
+    /// Returns why a call waits whose mapping has failed with `problem`, if it lacks a member that every answer so far had. Few
+    /// answers are enough if the problem names the member.
     pub fn judge_failure(&self, log: &ReadLog, problem: &str, visit: Visit) -> Option<HeldDocument> {
-        let (path, _) = problem.split_once("there is no `")?.1.split_once('`')?;
+        let path = problem.split_once("there is no `").and_then(|(_, rest)| rest.split('`').next()).unwrap_or_default();
         let mut state = self.state.lock();
         log.documents.iter().rev().find_map(|document| {
             let stream = state.find_stream(&document.stream)?;
             let (read, at) = document.members.iter().zip(stream.locate(document, &self.free)).find_map(|(read, at)| {
                 let member = &stream.members[at?];
                 let is_usual = member.counts.present > 0 && member.counts.absent == 0 && !member.is_free;
-                let is_cause = read.present == 0 && read.lacking.is_some() && path.split('.').any(|name| name == read.name);
+                let is_cause = read.present == 0 && read.lacking.is_some() && (member.counts.values >= FAMILIAR || path.split('.').any(|name| name == read.name));
                 (is_usual && is_cause).then_some((read, at?))
             })?;
             stream.suspect(at, (Deviation::Missing { successor: None }, false), read, visit.held_since.is_none(), visit);

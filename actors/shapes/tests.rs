@@ -32,7 +32,7 @@ impl System {
         let reader = Reader::default();
         let node = reader.read("system.yaml", file).unwrap();
         let shapes =
-            SystemShapes::parse(&mut Item::root(&node, &reader).fields().unwrap(), DocumentDoor::Answers);
+            SystemShapes::parse(Item::root(&node, &reader).fields().unwrap().optional("may_change").as_ref(), DocumentDoor::Answers);
         assert!(reader.into_problems().is_empty());
         let (mut passed, reader) = (ProcessReads::default(), Expr::compile("data.whole.fax", &Names::new(["data"])).unwrap());
         passed.add_expressions(("customer", "seen"), "data", &[reader]);
@@ -145,12 +145,6 @@ fn a_change_of_a_member_that_nothing_reads_holds_nothing() {
 fn members_are_followed_through_loops_variables_merges_and_computed_names() {
     let mapping = "cel.bind(name, 'price', body.lines.filter(one, one.n > 0).map(one, default(merge(one, {'a': 1})[name + '_set'].amount, 0)))";
     let mut system = System::new(mapping).learn(3, r#""lines": [{"n": 1, "price_set": {"amount": 1}}]"#);
-    assert!(
-        system.send(r#""lines": [{"n": 1, "price_set": {"net_amount": 1}}]"#).is_none(),
-        "one record, sent thrice, proves nothing"
-    );
-    let mut system = System::new(&format!("[body.id, {mapping}]"))
-        .learn(3, r#""lines": [{"n": 1, "price_set": {"amount": 1}}]"#);
     assert!(system.send(r#""lines": [{"n": 1, "price_set": {"net_amount": 1}}]"#).is_some());
     assert_eq!(system.shapes.list_changes("crm", None, system.now)[0].path, "lines.*.price_set.amount");
 }
@@ -160,6 +154,12 @@ fn of_a_document_that_is_passed_on_whole_the_members_count_that_its_process_read
     let mut system = System::new("{'id': body.id, 'whole': body}").learn(3, r#""fax": "1", "phone": "2""#);
     assert_eq!(system.send(r#""fax": "1", "telephone": "2""#), None);
     assert_eq!(system.send(r#""telefax": "1", "phone": "2""#).unwrap(), "`fax` is missing");
+}
+
+#[test]
+fn one_record_that_comes_again_and_again_makes_no_member_usual() {
+    let mut system = System::new("[body.status, default(body.phone, null)]").learn(300, USUAL);
+    assert_eq!(system.send(r#""status": "open""#), None);
 }
 
 #[test]

@@ -316,7 +316,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         pattern.refuse(item.reader(), message, "delete one of them");
     }
     let others = top.optional_choice("others", &[("hold", false), ("ignore", true)]);
-    let shapes = SystemShapes::parse(&mut top, DocumentDoor::Messages);
+    let shapes = SystemShapes::parse(top.optional("may_change").as_ref(), DocumentDoor::Messages);
     top.finish();
     let mut preset = preset?;
     statements::identify_lines(item, &mut preset);

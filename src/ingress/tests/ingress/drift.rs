@@ -152,11 +152,12 @@ async fn drift_is_held_or_accepted_as_the_policy_says() {
         ),
     ] {
         let world = world(&format!("drift: {{{policy}}}\n    {LIFT}"));
+        world.hook("m0", good.as_bytes()).await;
         world.hook("m1", body.as_bytes()).await;
         assert_eq!(list_drift(&world), [(kind, path.to_owned(), 1, u64::from(is_held))], "{policy}: {body}");
         assert_eq!(
             (world.list_kept().len(), world.deliveries().len()),
-            if is_held { (1, 0) } else { (0, 1) },
+            if is_held { (1, 1) } else { (0, 2) },
             "{policy}: {body}"
         );
         if is_held {

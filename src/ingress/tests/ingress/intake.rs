@@ -218,6 +218,9 @@ async fn the_check_of_regions_counts_neither_drift_nor_dropped_items() {
     let (site, direct) =
         (Site::in_region(&source, &["eu"], Some("eu")).await, World::of(&[&source], 10_000, 1 << 20));
     let body = br#"{"type":"paid","order":"A-1","amount":1,"at":"2026-11-23T09:59:00Z","lines":["a"]}"#;
+    for world in [&direct, &site.world] {
+        world.hook("m0", br#"{"type":"paid","order":"A-0","amount":1,"at":"2026-11-23T09:59:00Z"}"#).await;
+    }
     direct.hook("m2", body).await;
     assert_eq!(site.world.hook("m1", br#"{"type":"split","one":"B","two":"C"}"#).await.status, 202);
     assert_eq!(site.world.hook("m2", body).await.status, 202);
