@@ -71,6 +71,9 @@ class Calls(Vendor):
         self.assertEqual(wait_until(lambda: self.list_outcomes("order/1")), story)
         self.troubles["/changes"] = [lambda _: (500, {}, {"cannot send": ERIKA["name"], "hobby": "a keeper of bees"})]
         wait_until(lambda: any("bees" in one["detail"] for one in self.list_calls("poll/crm")))
+        # While the poll waits for its next attempt, a backup has the answer in the outbox too.
+        polls = self.crm.paths.count("/changes")
+        wait_until(lambda: self.crm.paths.count("/changes") > polls + 1)
         self.wait_for_rest()
         for sought in (b"dahlias", b"keeper of bees"):
             self.assertIn(sought, self.read_files())
