@@ -33,6 +33,7 @@ pub(crate) const TOOLS: &[RouteTool] = &[
     get("list_exceptions", "/v1/exceptions", "These are the problems that wait for a person."),
     get("read_record", "/v1/entities/{kind}/{key}", "A proposal sends its `seq` as `seen`."),
     get("read_history", "/v1/entities/{kind}/{key}/timeline", "Use it to learn what happened, and when."),
+    get("read_calls", "/v1/entities/{kind}/{key}/calls", "Use it to see what a system answered."),
     get("explain_wait", "/v1/entities/{kind}/{key}/waiting", "It also shows what you can propose."),
     get(
         "diagnose",

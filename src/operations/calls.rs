@@ -21,6 +21,9 @@ const KEEP_MAX: Duration = Duration::from_hours(24);
 /// Maximum number of systems and records whose successful calls are kept at the same time.
 const SUBJECTS_MAX: usize = 50;
 
+/// Maximum number of a record's owners whose data is looked for in its calls.
+const OWNERS_MAX: usize = 8;
+
 /// Names under which systems send personal data, also such that no process declares.
 const PERSONAL: [&str; 12] = [
     "email",
@@ -105,37 +108,44 @@ impl OperationsService {
             return Ok(calls);
         }
         let mask = if with_personal { self.mask() } else { self.mask().union(&Mask::new(PERSONAL)) };
-        let rules = self.host().catalog().newest(id.kind()).and_then(|process| process.personal.as_ref());
-        let found = collect_values(&mask, rules.filter(|_| !with_personal), &state, &calls.items);
+        let personal = if with_personal { Vec::new() } else { self.list_personal_values(id, &state).await? };
+        let found = collect_values(&mask, personal, &state, &calls.items);
         let hide = Redactor::new(&mask, &found);
         for call in &mut calls.items {
             mask_call(&mask, &hide, call);
         }
         Ok(calls)
     }
+
+    /// Returns the values of the personal fields of a record, and of the people to whom it belongs.
+    async fn list_personal_values(&self, id: &EntityId, state: &State) -> Result<Vec<Value>, Refusal> {
+        let find_rules = |id: &EntityId| self.host().catalog().newest(id.kind())?.personal.as_ref();
+        let (Some(rules), mut values) = (find_rules(id), Vec::new()) else { return Ok(Vec::new()) };
+        add_personal(rules, "", &state.fields, &mut values);
+        for owner in rules.list_owners(id, state).into_iter().take(OWNERS_MAX) {
+            let state = self.router.state(&owner).await.map_err(|error| to_refusal(&error))?;
+            if let Some((rules, state)) = find_rules(&owner).zip(state) {
+                add_personal(rules, "", &state.fields, &mut values);
+            }
+        }
+        Ok(values)
+    }
+}
+
+fn add_personal(rules: &PersonalRules, path: &str, value: &Value, values: &mut Vec<Value>) {
+    match value {
+        _ if !path.is_empty() && rules.is_erased(path) => values.push(value.clone()),
+        Value::Map(members) => members.iter().for_each(|(name, inner)| {
+            add_personal(rules, format!("{path}.{name}").trim_start_matches('.'), inner, values);
+        }),
+        Value::List(items) => items.iter().for_each(|item| add_personal(rules, path, item, values)),
+        _ => {}
+    }
 }
 
 /// Collects the values that must not be shown, wherever a call repeats them.
-fn collect_values(
-    mask: &Mask,
-    rules: Option<&PersonalRules>,
-    state: &State,
-    calls: &[CallInfo],
-) -> MaskedValues {
-    fn visit(rules: &PersonalRules, path: &str, value: &Value, personal: &mut Vec<Value>) {
-        match value {
-            _ if !path.is_empty() && rules.is_erased(path) => personal.push(value.clone()),
-            Value::Map(members) => members.iter().for_each(|(name, inner)| {
-                visit(rules, format!("{path}.{name}").trim_start_matches('.'), inner, personal);
-            }),
-            Value::List(items) => items.iter().for_each(|item| visit(rules, path, item, personal)),
-            _ => {}
-        }
-    }
-    let (mut found, mut personal) = (MaskedValues::of_state(mask, state), Vec::new());
-    if let Some(rules) = rules {
-        visit(rules, "", &state.fields, &mut personal);
-    }
+fn collect_values(mask: &Mask, personal: Vec<Value>, state: &State, calls: &[CallInfo]) -> MaskedValues {
+    let mut found = MaskedValues::of_state(mask, state);
     Mask::new(["all"]).collect_masked(&Value::map([("all", Value::list(personal))]), &mut found);
     let messages = calls.iter().flat_map(|call| call.request.iter().chain(&call.answer));
     for body in messages.filter_map(|message| parse_json(&message.body)) {

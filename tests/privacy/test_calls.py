@@ -63,7 +63,7 @@ class Calls(Vendor):
         personal = [self.cli("entity calls order/1 --personal"), self.open_page("/entities/order/1/calls", "")]
         for text in masked + personal:
             self.assertEqual(("Lerchenstieg" in text, KEY in text, "c00kie" in text), (text in personal, False, False), text)
-            self.assertIn("dahlias", text)
+            self.assertEqual(("Erika" in text, "dahlias" in text), (text in personal, True), text)
         self.assertEqual(self.cli("activity --json").count("saw the personal data in the calls of order/1"), 2)
         self.assertIn("Yes, so it is not sent again", self.cli("entity timeline order/1"))
 
@@ -106,7 +106,9 @@ class Calls(Vendor):
         wait_until(lambda: "keeps_calls_until" in self.read_system("b"))
         for key in "123456":
             self.book(key, MAX | {"email": f"{key}@wombat.example"})
-            self.assertEqual([(one["step"], one["outcome"]) for one in self.list_calls(f"order/{key}")], [("look", "ok"), ("book", "ok")])
+            self.assertEqual(
+                [(one["step"], one["outcome"]) for one in self.list_calls(f"order/{key}")], [("look", "ok"), ("book", "ok")]
+            )
 
         self.cli("connectors keep-calls crm --for now")
         self.send("order", {"7": ERIKA})

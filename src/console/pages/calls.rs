@@ -11,8 +11,8 @@ use syncline_model::id::EntityId;
 
 use super::layout::{ErrorPage, HtmlPage};
 use super::visitor::Decider;
-use super::words::{entity_path, indent, render_entity_link, render_minute};
-use super::{RECORDS, record};
+use super::words::{class_title, entity_path, indent, render_entity_link, render_minute};
+use super::{Locale, RECORDS, record};
 use crate::calls::find_calls;
 use crate::extractors::EntityPath;
 use crate::operations::to_problem;
@@ -82,7 +82,7 @@ pub(super) async fn render_card(
                 div {
                     h2.first { "Timeline" }
                     p.quiet {
-                        @if has_calls { "Messages and calls, oldest first. Keys and personal data are masked." }
+                        @if has_calls { "Oldest first. Keys and personal data are masked." }
                         @else { "No call has failed, and no other was kept." }
                     }
                 }
@@ -123,7 +123,7 @@ pub(super) fn render_keeping((kind, name): (&str, &str), until: Option<&str>, ma
 
 fn render_rows(calls: &RecordCalls, entries: &[TimelineEntry]) -> Markup {
     let longest = calls.items.iter().map(|call| call.took_ms).max().unwrap_or_default().max(250);
-    let last_failure = calls.items.len().checked_sub(1).filter(|last| !calls.items[*last].is_success());
+    let last_failure = calls.items.iter().rposition(|call| !call.is_success());
     // An outcome of a call that is listed would only repeat it.
     let is_news = |entry: &&TimelineEntry| {
         let is_listed = |call: &CallInfo| {
@@ -142,23 +142,31 @@ fn render_rows(calls: &RecordCalls, entries: &[TimelineEntry]) -> Markup {
     rows.sort_by(|(one, _), (other, _)| one.cmp(other));
     html! {
         @if calls.is_partial { p.quiet { "Older calls were deleted." } }
-        ol { @for (_, row) in rows { li { (row) } } }
+        ol {
+            @for (place, ((at, _), row)) in rows.iter().enumerate() {
+                @let day = at.get(..10).unwrap_or_default();
+                @if place == 0 || !rows[place - 1].0.0.starts_with(day) { li.when { (Locale::current().format_day(day)) ", times in UTC" } }
+                li { (row) }
+            }
+        }
     }
 }
 
-fn find_exception(entry: &TimelineEntry) -> Option<&String> {
-    // A new one is named by its class, and any other by its number.
-    let is_new = |rest: &str| rest.starts_with(|first: char| first.is_ascii_alphabetic());
-    entry.changes.iter().find(|change| change.strip_prefix("exception ").is_some_and(is_new))
+/// Returns the class of the exception that an entry has opened. Any other change names an exception by its number.
+fn find_exception(entry: &TimelineEntry) -> Option<&str> {
+    let classes =
+        entry.changes.iter().filter_map(|change| change.strip_prefix("exception ")?.split_once(": "));
+    classes.map(|(class, _)| class).find(|class| class.starts_with(|first: char| first.is_ascii_alphabetic()))
 }
 
+/// Renders a message. The sentence of its exception is left out, since it may have personal data.
 fn render_entry(entry: &TimelineEntry) -> Markup {
-    let exception = find_exception(entry);
+    let class = find_exception(entry);
     html! {
         div.line {
-            (render_mark(if exception.is_some() { ("bad", "✕") } else { ("", "←") }, &entry.at))
-            span.what { (record::describe(entry)) @if let Some(exception) = exception { small { (exception) } } }
-            @if exception.is_some() { span { span.tag.bad { "Stuck" } } }
+            (render_mark(if class.is_some() { ("bad", "✕") } else { ("", "←") }, &entry.at))
+            span.what { (record::describe(entry)) @if let Some(class) = class { small { (class_title(class)) } } }
+            @if class.is_some() { span { span.tag.bad { "Stopped" } } }
         }
     }
 }

@@ -213,7 +213,7 @@ fn render_system<'s>(system: &SystemStatus, rights: SystemRights, sources: &'s [
     html! {
         article {
             h2.first { (connector.title) " " span class=(health.css_class()) { (health.label()) }
-                @if system.api_end.is_some() { " " span class="pill now" { "API ends" } }
+                @if system.api_end.is_some() { " " span class="pill warn" { "API ends" } }
             }
             p.facts {
                 span { (describe_backlog(connector)) }
