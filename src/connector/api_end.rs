@@ -5,7 +5,7 @@ use std::time::Duration;
 use http::HeaderMap;
 use http::header::LINK;
 use serde::{Deserialize, Serialize};
-use syncline_model::document::{Fields, Place};
+use syncline_model::document::Place;
 use syncline_model::time::Timestamp;
 use syncline_model::time::retry::parse_retry_time;
 
@@ -30,21 +30,6 @@ pub struct ApiVersion {
 }
 
 impl ApiVersion {
-    pub(crate) fn parse(mut fields: Fields<'_>) -> Option<Self> {
-        let (name, ends) = (fields.text("name"), fields.require("ends"));
-        fields.finish();
-        let item = ends?;
-        let text = item.text()?.value;
-        let Some(ends) = Timestamp::parse_date(&text) else {
-            item.refuse(
-                format!("`{text}` is not a date"),
-                "write the last day of its support, such as `2027-10-01`",
-            );
-            return None;
-        };
-        Some(Self { name: name?.value, ends, place: item.place().clone() })
-    }
-
     /// Returns a sentence about its end, if that is near or past. `system` is the connector's title.
     pub fn describe_end(&self, system: &str, now: Timestamp) -> Option<String> {
         let verb = if self.ends > now { "ends" } else { "ended" };

@@ -26,6 +26,7 @@ use crate::http::address::check_address;
 use crate::json::from_json;
 use crate::protocol::{AddressPolicy, CallFamily, Protocol, ProtocolList, is_sql_server};
 
+mod api_version;
 mod auth;
 mod batch;
 mod daily;
@@ -110,7 +111,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
         fields.optional("timeout").and_then(|item| parse_positive_duration(&item)).unwrap_or(TIMEOUT_DEFAULT);
     let retry = fields.optional_map("retry").map_or_else(RetryPolicy::default, parse_retry);
     let breaker = fields.optional_map("breaker").map_or(Some(super::BREAKER_DEFAULT), parse_breaker);
-    let api_version = fields.optional_map("api_version").and_then(super::ApiVersion::parse);
+    let api_version = fields.optional_map("api_version").and_then(api_version::parse);
     let ordered = fields.boolean("ordered", false);
     let response_max =
         fields.optional("response_max").and_then(|item| item.number_within(1_usize..=64 << 20));
