@@ -199,6 +199,19 @@ GROUPS = {
         ("redis",),
         {"warnings": "python3 -B tests/privacy/test_warnings.py", "calls": "python3 -B tests/privacy/test_calls.py"},
     ),
+    "changes": Group(
+        "a vendor changes its answers and webhooks; also on three nodes",
+        6,
+        ("python", "redis"),
+        {"changes": "scripts/systems tests/changes -m 'not long'"},
+    ),
+    "changes-all": Group(
+        "seeded changes in the shipped systems, and 10,000 unchanged records",
+        45,
+        ("python", "postgres", "node"),
+        {"all changes": "scripts/systems tests/changes -m long"},
+        environment={"CHANGE_SEED": "{seed}"},
+    ),
     "spool": Group(
         "three nodes while Redis is away; OUTAGE=120", 3, ("redis",), {"spool": "python3 -m unittest tests/spool/test_spool.py"}
     ),
