@@ -25,8 +25,11 @@ mod types;
 use sites::NameSites;
 pub use types::{Inferred, InferredTypes};
 
-/// Maximum number of parts of expressions that are visited. Calls can multiply them. Order to cash takes about 100,000.
+/// Maximum number of parts of expressions that are visited. Calls can multiply them. An integration with all shipped processes takes 160,000.
 const VISITS_MAX: usize = 10_000_000;
+
+/// An expression with its number in [`NameSites`].
+type NumberedTree = (usize, Rc<IdedExpr>);
 
 /// The types of the variables in scope. A later one hides an earlier one of its name.
 #[derive(Debug, Clone, Default)]
@@ -53,8 +56,8 @@ pub struct NameChecker<'t> {
     pub types: InferredTypes,
     tables: &'t Tables,
     sites: NameSites,
-    /// The expressions so far, by place and text, each with its number in `sites`.
-    parsed: BTreeMap<(Place, String), Option<(usize, Rc<IdedExpr>)>>,
+    /// The expressions so far, by place and text; `None` for a text that is none.
+    parsed: BTreeMap<(Place, String), Option<NumberedTree>>,
     /// The number of the expression that is being visited.
     current: usize,
     /// The results of calls, by the place of the function's body, its name and its arguments.

@@ -118,8 +118,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     let link = fields.optional("link").and_then(|item| RecordLink::read(&item));
     // The node reads this file, and checks the statements against it.
     fields.optional_text("schema");
-    types::pass_over_received(&mut fields);
-    fields.optional_entries("objects");
+    types::pass_over_objects(&mut fields);
     let formats = TemplateFormats::parse(&mut fields, &TemplateFormats::default());
     let aws_service = auth.auth.as_ref().and_then(super::ConnectorAuth::aws_service);
     let spec = base_url

@@ -112,7 +112,10 @@ impl NameSites {
                 (Some(fix), NameUse::Compared) => (format!("{subject} is never `{name}`"), fix),
                 (Some(fix), NameUse::Given) => (format!("its type does not have the word `{name}`"), fix),
                 (None, _) => {
-                    let Some(meant) = self.vocabulary.find_meant(name, &place.file) else { continue };
+                    let Some(meant) = self.vocabulary.find_meant(name, &place.file, *usage == NameUse::Read)
+                    else {
+                        continue;
+                    };
                     (
                         format!("no other expression or type has the name `{name}`"),
                         format!("did you mean `{meant}`?"),

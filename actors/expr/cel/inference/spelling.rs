@@ -50,15 +50,18 @@ impl Vocabulary {
     }
 
     /// Returns the name that was probably meant, if `name` occurs only once and nearly equals another. Forms of one word, such as `line`
-    /// and `lines` or `close` and `closed`, are different on purpose.
-    pub(super) fn find_meant(&self, name: &str, file: &str) -> Option<&str> {
-        self.0.get(name).filter(|uses| !uses.is_repeated)?;
+    /// and `lines` or `close` and `closed`, are different on purpose, and so are codes in capitals. Each system has words of its own, so
+    /// only a member is compared with the names of other files.
+    pub(super) fn find_meant(&self, name: &str, file: &str, is_member: bool) -> Option<&str> {
+        self.0.get(name).filter(|uses| !uses.is_repeated && name.contains(char::is_lowercase))?;
         let is_form = |one: &str, other: &str| matches!(one.strip_prefix(other), Some("s" | "d" | "r" | "_"));
         let is_meant = |other: &str, uses: &NameUses| {
             other.len() > name.len()
                 && is_one_slip(name, other)
                 && !is_form(other, name)
-                && (other.len() >= ANYWHERE_MIN || uses.files.contains(file) || uses.key_files.contains(file))
+                && ((is_member && other.len() >= ANYWHERE_MIN)
+                    || uses.files.contains(file)
+                    || uses.key_files.contains(file))
         };
         self.0.iter().find(|(other, uses)| is_meant(other, uses)).map(|(other, _)| other.as_str())
     }

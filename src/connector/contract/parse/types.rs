@@ -12,6 +12,12 @@ pub(super) fn pass_over_received(fields: &mut Fields<'_>) {
     fields.optional(RECEIVES);
 }
 
+/// Accepts the `objects` and the `receives` of a connector, likewise.
+pub(super) fn pass_over_objects(fields: &mut Fields<'_>) {
+    fields.optional_entries("objects");
+    pass_over_received(fields);
+}
+
 /// Parses `input:` and `returns:`. An operation by which the connector fills a role has that role's.
 pub(super) fn apply(fields: &mut Fields<'_>, connector: &str, operation: &mut OperationDef) {
     let item = fields.item();

@@ -20,6 +20,8 @@ impl NameFlow<'_> {
             if let Some(kit) = &role.kit {
                 let sample =
                     kit.get("sample").map_or(Inferred::UNKNOWN, |sample| self.describe_sample(sample));
+                let added = self.build_members(&["run", "today"]);
+                let sample = self.checker.types.unite([sample, added, Inferred::UNKNOWN]);
                 self.visit_steps(&role.name, &Item::at(kit, "verify", reader), "steps", sample);
             }
         }

@@ -28,6 +28,12 @@ impl NameFlow<'_> {
                     self.checker.infer_key(&message, key, &scope);
                 }
                 self.visit_sends(&message, &scope);
+                if let Some(batch) = source
+                    .find("batch")
+                    .filter(|batch| get_text(batch.node(), "message") == Some(&name.value))
+                {
+                    self.checker.infer_key(&batch, "id", &scope);
+                }
             }
         }
     }

@@ -130,6 +130,11 @@ fn lint(from: &str, to: &str) -> String {
 #[test]
 fn right_names_get_no_warning() {
     assert_eq!(lint("", ""), "");
+    // Nothing is known of these values, and the names only resemble others.
+    assert_eq!(
+        lint("body.unheard_of", "\"body.sign in ['DBIT', 'DEBIT'] ? body.shelf_id : body.shelf_ids\""),
+        ""
+    );
     // Another file has added it to the object.
     assert_eq!(lint("one.email", "one.phone"), "");
 }
