@@ -1,9 +1,11 @@
 package: avalara
-version: 2
+version: 3
 kind: system
 about: Avalara AvaTax computes the tax of orders that arrive without any.
 fills: [tax]
 
 changes:
+  - version: 3
+    note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 2
     note: It can be used twice, under different names.

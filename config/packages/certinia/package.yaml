@@ -12,6 +12,8 @@ settings:
 
 changes:
   - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
+  - version: 2
     note: It defers credits that name no product, write-offs and recoveries.
   - version: 1
     note: The first version.

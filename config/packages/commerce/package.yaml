@@ -4,6 +4,8 @@ kind: library
 about: The shapes of orders and invoices, and the rules that order to cash shares with shops and ERPs.
 changes:
   - version: 3
+    note: The types of the tie-out list their words, so `lint` finds misspelt ones.
+  - version: 3
     fixes: money
     note: >-
       A row of taxes with a country, the rate 0 and no supply also caught that country's firms with a VAT number. These now need a row with the

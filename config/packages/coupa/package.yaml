@@ -12,6 +12,8 @@ settings:
 
 changes:
   - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
+  - version: 2
     fixes: money
     note: >-
       The ERP also paid invoices that Coupa Pay pays. They now stay blocked there, and an unknown or absent payment channel is a question.

@@ -45,6 +45,8 @@ hooks:
 
 changes:
   - version: 2
+    note: Its file of employees declares its columns.
+  - version: 2
     fixes: money
     note: >-
       Filling the role `payroll` later no longer enters people who have left, and filling `service_desk` no longer opens tickets for earlier

@@ -1,5 +1,5 @@
 package: odoo_crm
-version: 1
+version: 2
 kind: system
 about: The confirmed quotations of Odoo 19's CRM and Sales apps as orders, for a company whose books are in another ERP.
 
@@ -11,5 +11,7 @@ settings:
     default: true
 
 changes:
+  - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 1
     note: The first version.

@@ -163,6 +163,8 @@ hooks:
 
 changes:
   - version: 3
+    note: Its types list the words for steps, topics and kinds, so `lint` finds misspelt ones.
+  - version: 3
     note: Settlement files of Mollie, Adyen and PayPal give payouts and fees. A provider's payment methods can share its row of the ERP's table.
   - version: 3
     fixes: money

@@ -12,6 +12,8 @@ settings:
 
 changes:
   - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
+  - version: 2
     fixes: access
     note: >-
       An active employee lost their account when "Contract ends" had passed. Now only a termination or the status inactive ends their access.

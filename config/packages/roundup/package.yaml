@@ -1,5 +1,5 @@
 package: roundup
-version: 1
+version: 2
 kind: system
 about: Tickets in a Roundup tracker.
 fills: [service_desk, supplier_desk, support]
@@ -15,5 +15,7 @@ settings:
     default: feature
 
 changes:
+  - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 1
     note: The first version.

@@ -1,5 +1,5 @@
 package: servicenow
-version: 1
+version: 2
 kind: system
 about: Requests in ServiceNow.
 fills: [service_desk, supplier_desk]
@@ -11,5 +11,7 @@ settings:
     default: Service Desk
 
 changes:
+  - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 1
     note: The first version.

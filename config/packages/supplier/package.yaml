@@ -53,6 +53,8 @@ hooks:
 
 changes:
   - version: 2
+    note: Its files of suppliers and bills declare their columns.
+  - version: 2
     note: >-
       If the ERP's search did not return a vendor that was just saved, the supplier was searched and saved without end. A person is now asked.
   - version: 2

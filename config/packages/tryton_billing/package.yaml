@@ -12,6 +12,8 @@ settings:
 
 changes:
   - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
+  - version: 2
     note: It states the service periods of its invoices, by which the tie-out checks deferred revenue.
   - version: 1
     note: The first version.

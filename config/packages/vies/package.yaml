@@ -1,5 +1,5 @@
 package: vies
-version: 1
+version: 2
 kind: system
 about: The European Commission's register of VAT numbers.
 fills: [tax_register]
@@ -11,5 +11,7 @@ settings:
     default: ""
 
 changes:
+  - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 1
     note: The first version.

@@ -1,9 +1,11 @@
 package: zuora
-version: 1
+version: 2
 kind: system
 about: The subscriptions, invoices, payments and credit memos of Zuora Billing.
 fills: [billing]
 
 changes:
+  - version: 2
+    note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 1
     note: The first version.

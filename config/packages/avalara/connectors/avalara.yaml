@@ -26,6 +26,7 @@ retry: {base: 500ms, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 33554432                                # each line comes back with a record for each jurisdiction
+receives: avalara_failure
 
 outcomes:
   - when: "status in [400, 403, 404, 409, 422]"
@@ -33,3 +34,14 @@ outcomes:
     detail: "(body.error.code + ': ' + body.error.message + ' ' + default(body.error.details[0].description, '')).trim()"
 
 operations: {}
+
+# The objects that the system sends, with the members that we read.
+# Avalara's Python client has no models, so these are named as our expressions read them, and are not checked.
+objects:
+  avalara_failure: {error: {"code, message": text, details: [{description: text}]}}
+  avalara_company: {isActive: bool}
+  avalara_transaction:
+    code: text
+    totalAmount, totalTax: number
+    status: Committed | Cancelled | ...
+    lines: [{lineNumber: text, "lineAmount, tax": number, details: [{"rate, taxableAmount": number}]}]

@@ -24,6 +24,7 @@ timeout: 2m
 retry: {base: 1s, cap: 10m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true
+receives: business_central_failure
 
 operations:
   create_customer:
@@ -42,6 +43,7 @@ operations:
     idempotency: none
     uncertain: probe
     ask_first: true                                   # one that has this number already is taken over as is, until the next change
+    receives: business_central_customer
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404, 409]", is: failed, detail: body.error.message}
@@ -49,6 +51,7 @@ operations:
       method: GET
       path: /customers
       query: {$filter: "'number eq \\'' + input.number.replace(\"'\", \"''\") + '\\''"}
+      receives: {value: [business_central_customer], "@odata.nextLink": text}
       found: "status == 200 && size(body.value) == 1"
       absent: "status == 200 && size(body.value) == 0"
       result: {id: "body.value[0].id"}
@@ -63,6 +66,7 @@ operations:
       {'displayName': 'name', 'email': 'email', 'phoneNumber': 'phone', 'addressLine1': 'street', 'city': 'city', 'postalCode': 'postal_code', 'country': 'country'}
       .transformMap(field, member, member in default(input.changed, keys(input).filter(name, input[name] != null)), default(input[member], ''))
     idempotency: natural
+    receives: business_central_customer
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404, 409]", is: failed, detail: body.error.message}
@@ -73,6 +77,7 @@ operations:
     path: /customers
     follow: input.cursor.after
     query: {$filter: "'lastModifiedDateTime ge ' + input.cursor.since", $orderby: "'lastModifiedDateTime'"}
+    receives: {value: [business_central_customer], "@odata.nextLink": text}
     outcomes:
       - when: "status == 200"
         is: ok
@@ -116,6 +121,7 @@ operations:
         'quantity': line.quantity, 'unitPrice': line.unit_price})
     idempotency: none
     uncertain: probe
+    receives: business_central_invoice
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id, number: body.number}}
       - {when: "status in [400, 403, 404, 409]", is: failed, detail: body.error.message}
@@ -123,6 +129,7 @@ operations:
       method: GET
       path: /salesInvoices
       query: {$filter: "'externalDocumentNumber eq \\'' + input.reference.replace(\"'\", \"''\") + '\\''"}
+      receives: {value: [business_central_invoice]}
       found: "status == 200 && size(body.value) == 1"
       absent: "status == 200 && size(body.value) == 0"
       result: {id: "body.value[0].id", number: "body.value[0].number"}
@@ -142,6 +149,7 @@ operations:
     probe:
       method: GET
       path: "/salesInvoices({input.id})"
+      receives: business_central_invoice
       found: "status == 200 && body.status in ['Open', 'Paid', 'Canceled', 'Corrective']"
       absent: "status == 404 || status == 200 && body.status.matches('^(Draft|In.*Review)$')"
       result: {id: input.id}
@@ -149,6 +157,7 @@ operations:
   get_invoice:
     method: GET
     path: "/salesInvoices({input.id})"
+    receives: business_central_invoice
     outcomes:
       - when: "status == 200"
         is: ok
@@ -176,3 +185,21 @@ subscribes:
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
     id: result.id
+
+# The objects that the system sends, with the members that we read.
+# They are named as our expressions read them, and are not checked against a description by the vendor.
+objects:
+  business_central_failure: {error: {message: text}}
+  business_central_kinds: {companyInformation: {currencyCode: text}, customers: business_central_customer, items: business_central_item}
+  business_central_customer:
+    id, number, displayName, email, phoneNumber, taxRegistrationNumber, lastModifiedDateTime, @odata.etag: text
+    addressLine1, addressLine2, city, postalCode, country: text
+    blocked: Ship | Invoice | All | ...
+  business_central_item:
+    id, number, displayName, lastModifiedDateTime, @odata.etag: text
+    unitPrice: number
+    blocked, priceIncludesTax: bool
+  business_central_invoice:
+    id, number, currencyCode: text
+    remainingAmount, totalAmountExcludingTax, totalAmountIncludingTax: number
+    status: Draft | In Review | Open | Paid | Canceled | Corrective | ...

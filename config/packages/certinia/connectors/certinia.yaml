@@ -22,6 +22,7 @@ timeout: 60s
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
+receives: [certinia_error]
 
 outcomes:
   - {when: "status == 403 && default(body[0].errorCode, '') == 'REQUEST_LIMIT_EXCEEDED'", is: throttled, wait: "300"}
@@ -33,4 +34,11 @@ operations:
     method: GET
     path: /services/data/v62.0/query
     query: {q: input.query}
+    receives: {records: [certinia_row]}
     result: {records: body.records}
+
+# The objects that the system sends, with the members that we read.
+# The columns that our queries select. They are not checked against a description.
+objects:
+  certinia_error: {errorCode: REQUEST_LIMIT_EXCEEDED | UNABLE_TO_LOCK_ROW | ..., message: text}
+  certinia_row: {"Id, Name, CurrencyIsoCode": text, Amount__c: number}

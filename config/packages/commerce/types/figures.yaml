@@ -67,7 +67,7 @@ types:
   provider_line:
     id: text
     link?: text
-    kind: text                         # charge, refund (also a chargeback), fee, payout or other
+    kind: charge | refund | fee | payout | other      # a chargeback is a refund
     at: text                           # when it changed the provider's balance
     amount: money                      # before `fee`; negative if it leaves the provider
     fee?: money                        # in the currency of the balance; positive
@@ -81,7 +81,7 @@ types:
     id: text
     number: text
     link?: text
-    kind: text                         # invoice, credit_note, cancellation (it reverses `corrects`), exchange (a difference of rates) or other
+    kind: invoice | credit_note | cancellation | exchange | other      # a cancellation reverses `corrects`; exchange is a difference of rates
     day: date                          # on which it counts in the ledger
     void?: bool                        # a draft, or cancelled without a reversal; its lines do not count
     references?: [text]                # each of its fields for a reference or a memo, whole
@@ -94,7 +94,7 @@ types:
     lines: [ledger_line]
 
   ledger_line:
-    account: text                      # revenue, tax, receivable, clearing, fees, bank, gift_cards or other
+    account: revenue | tax | receivable | clearing | fees | bank | gift_cards | other
     amount: money                      # in the document's currency; positive for a debit
     tax?: ledger_tax                   # of a line of tax, and if it is known, of a line of revenue
     settles?: text                     # of a receivable: the id of the invoice or credit note that it is applied to

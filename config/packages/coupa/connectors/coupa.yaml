@@ -24,6 +24,7 @@ retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 8388608
+receives: {errors: any}
 
 outcomes:
   - {when: "status in [400, 403, 404, 422]", is: failed, detail: string(body.errors)}
@@ -38,6 +39,7 @@ operations:
       order_by: "'updated_at'"
       offset: "default(input.cursor.skip, 0)"
       fields: string(input.fields)
+    receives: ["coupa_kinds[input.kind]"]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 
@@ -47,5 +49,29 @@ operations:
     query: {return_object: "'limited'"}
     body: input.values
     idempotency: natural
+    receives: {id: number}
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {}}
+
+# The objects that the system sends, with the members that we read.
+# They are named as our expressions read them, and are not checked against a description by the vendor. The custom fields are ours.
+objects:
+  coupa_kinds: {invoices: coupa_invoice, suppliers: coupa_supplier}
+  coupa_supplier:
+    id: number
+    name, tax-id, updated-at: text
+    status: active | ...
+    custom-fields: {"iban, insured-until, purchasing-org": any}
+    primary-address: {"street1, city, postal-code": text, country: {code: text}}
+    primary-contact: {email: text}
+    updated-by: {login: text}
+  coupa_invoice:
+    id: number
+    invoice-number, invoice-date, net-due-date, updated-at: text
+    gross-total, tax-rate: any
+    paid: bool
+    status: approved | voided | ...
+    payment-channel: text
+    currency: {code: text}
+    supplier: {id: number}
+    invoice-lines: [{description: text, "total, tax-rate": any, account: {code: text}}]

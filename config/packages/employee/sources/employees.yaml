@@ -22,6 +22,9 @@ batch:
 
 messages:
   row:
+    receives:
+      id, previous_id, name, given_name, family_name, user_name, email, title, department, manager: any
+      first_day, last_day, valid_from, zone, salary, currency, locked: any
     require:
       employees come from the HR system; to import files instead, write `hr` as `none` under `roles` in company.yaml: "system_for('hr') == null"
       the column `id` must have HR's id, of letters, digits, `-` and `_`: "string(default(body.id, '')).matches('^[A-Za-z0-9_-]{1,60}$')"

@@ -20,6 +20,7 @@ timeout: 30s
 retry: {base: 500ms, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
+receives: hubspot_failure
 
 operations:
   # Creates the contact, or changes the one that has this address.
@@ -38,6 +39,7 @@ operations:
             zip?: input.postal_code
             country?: input.country
     idempotency: natural
+    receives: hubspot_objects
     outcomes:
       - {when: "status == 200", is: ok, result: {id: "body.results[0].id"}}
       - {when: "status in [207, 400, 403, 404, 409]", is: failed, detail: "default(body.message, body.errors[0].message)"}
@@ -52,6 +54,7 @@ operations:
         {'email': 'email', 'company': 'name', 'phone': 'phone', 'address': 'street', 'city': 'city', 'zip': 'postal_code', 'country': 'country'}
         .transformMap(field, member, member in default(input.changed, keys(input).filter(name, input[name] != null)), default(input[member], ''))
     idempotency: natural
+    receives: hubspot_object
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404, 409]", is: failed, detail: body.message}
@@ -60,6 +63,7 @@ operations:
     method: GET
     path: "/crm/v3/objects/contacts/{input.email}"
     query: {properties: "['email', 'company', 'phone']", idProperty: "'email'"}
+    receives: hubspot_object
     outcomes:
       - when: "status == 200"
         is: ok
@@ -70,6 +74,7 @@ operations:
     method: GET
     path: /crm/v3/objects/contacts
     query: {limit: "100", after?: input.cursor, properties: "['email', 'company', 'phone']"}
+    receives: hubspot_objects
     outcomes:
       - when: "status == 200"
         is: ok
@@ -96,6 +101,7 @@ operations:
           types: [{associationCategory: "'HUBSPOT_DEFINED'", associationTypeId: 3}]       # 3: deal to contact
     idempotency: none
     uncertain: probe
+    receives: hubspot_object
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404, 409]", is: failed, detail: body.message}
@@ -107,6 +113,7 @@ operations:
         filterGroups: [{filters: [{propertyName: "'dealname'", operator: "'EQ'", value: input.number}]}]
         properties: ["'dealname'"]
         limit: 2
+      receives: hubspot_objects
       found: "status == 200 && size(body.results) == 1"
       absent: "status == 200 && size(body.results) == 0"
       result: {id: "body.results[0].id"}
@@ -117,6 +124,7 @@ operations:
     path: "/crm/v3/objects/deals/{input.id}"
     body: {properties: {dealstage?: input.stage, amount?: "input.amount == null ? null : string(input.amount)"}}
     idempotency: natural
+    receives: hubspot_object
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404, 409]", is: failed, detail: body.message}
@@ -136,3 +144,27 @@ subscribes:
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
     id: result.id
+
+# The objects that the system sends, with the members that we read.
+# They are those of HubSpot's library for Python (hubspot-api-client 12), but for the properties and `companyCurrency`, which it lacks.
+objects:
+  hubspot_failure: {message: text}
+  hubspot_error: {message: text, category: OBJECT_NOT_FOUND | ..., subCategory: crm.associations.NO_ASSOCIATIONS_FOUND | ...}
+  hubspot_paging: {next: {after: text}}
+  hubspot_objects: {results: [hubspot_object], errors: [hubspot_error], paging: hubspot_paging, total: number}
+  hubspot_object:
+    id, createdAt, updatedAt, url: text
+    properties:
+      name, company, firstname, lastname, email, phone, address, address2, city, state, zip, country, hs_parent_company_id: text
+      dealname, dealstage, closedate, amount, deal_currency_code, hs_merged_object_ids, syncline_key: text
+      hs_sku, hs_position_on_quote, price, quantity, recurringbillingfrequency: text
+    propertiesWithHistory: {dealstage: [{"timestamp, value": text}]}
+  hubspot_associations:
+    errors: [hubspot_error]
+    results:
+      - from: {id: text}
+        to: [{toObjectId: any, associationTypes: [{category: HUBSPOT_DEFINED | USER_DEFINED | INTEGRATOR_DEFINED, typeId: number}]}]
+        paging: hubspot_paging
+  hubspot_pipeline: {stages: [{id: text, metadata: {isClosed: true | false, probability: text}}]}
+  hubspot_property: {name: text, hasUniqueValue: bool}
+  hubspot_account: {"companyCurrency, timeZone": text}

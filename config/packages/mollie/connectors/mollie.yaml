@@ -15,6 +15,7 @@ timeout: 30s
 retry: {base: 500ms, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
+receives: {detail: text}
 
 # A 409 does not say that nothing was applied: an earlier attempt may be the conflict.
 outcomes:
@@ -30,6 +31,7 @@ operations:
     idempotency: header
     key_kept: 1h
     uncertain: resend
+    receives: mollie_customer
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id}}
 
@@ -43,6 +45,7 @@ operations:
       merge({'metadata': {'number': input.number}}, {'name': 'name', 'email': 'email'}
       .transformMap(field, member, member in default(input.changed, keys(input).filter(name, input[name] != null)), default(input[member], null)))
     idempotency: natural
+    receives: mollie_customer
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
 
@@ -60,6 +63,7 @@ operations:
     idempotency: header
     key_kept: 1h
     uncertain: resend
+    receives: mollie_payment
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id, status: body.status, url: body._links.checkout.href}}
     expect:
@@ -69,6 +73,7 @@ operations:
   get_payment:
     method: GET
     path: "/v2/payments/{input.id}"
+    receives: mollie_payment
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status, amount: body.amount.value, currency: body.amount.currency}}
 
@@ -78,6 +83,7 @@ operations:
     headers: {Idempotency-Key: sha256(key)}
     idempotency: header
     key_kept: 1h
+    receives: mollie_payment
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status}}
 
@@ -92,6 +98,7 @@ operations:
     idempotency: header
     key_kept: 1h
     uncertain: resend
+    receives: mollie_refund
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id, status: body.status}}
     expect:
@@ -104,6 +111,7 @@ operations:
     path: /v2/payments
     follow: input.cursor
     query: {limit: "50"}
+    receives: mollie_page
     outcomes:
       - when: "status == 200"
         is: ok
@@ -120,3 +128,15 @@ subscribes:
     operation: update_customer
     with: {number: entity.key, name: customer.name, email: "default(customer.email, null)"}
     id: result.id
+
+# The objects that the system sends, with the members that we read.
+# They are those of Mollie's library (mollie-api-typescript 1.12).
+objects:
+  mollie_amount: {"currency, value": text}
+  mollie_customer: {"id, name, email": text, metadata: {syncline_key: text}}
+  mollie_payment: {"id, status": text, amount: mollie_amount, _links: {checkout: {href: text}}}
+  mollie_refund: {"id, status": text, amount: mollie_amount}
+  mollie_page:
+    _embedded: {customers: [mollie_customer], payments: [mollie_payment], mandates: [{status: valid | pending | invalid}]}
+    _links: {next: {href: text}}
+  mollie_verification: {verificationResult: {"accountHolderName, outcome": text}}

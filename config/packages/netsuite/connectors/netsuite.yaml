@@ -44,6 +44,7 @@ retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 16777216                                  # an invoice comes with all its lines
+receives: netsuite_failure
 
 outcomes:
   - {when: "status == 400 && netsuite_error(body).contains('This record already exists')", is: retry, detail: an earlier attempt has created it}
@@ -59,6 +60,7 @@ operations:
     headers: {Prefer: "'transient'"}
     body: {q: input.sql}
     idempotency: read
+    receives: netsuite_page
     outcomes:
       - {when: "status == 200", is: ok, result: {rows: body.items, more: body.hasMore}}
 
@@ -83,6 +85,7 @@ operations:
     method: GET
     path: "/services/rest/record/v1/{input.type}/{input.id}"
     query: {expandSubResources: "true"}
+    receives: netsuite_record
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {record: body}}
 
@@ -94,3 +97,44 @@ operations:
     idempotency: natural
     outcomes:
       - {when: "status == 204", is: ok, result: {}}
+
+# The objects that the system sends, with the members that we read.
+# They are named as our expressions read them, and are not checked against a description by the vendor.
+objects:
+  netsuite_failure: {"o:errorDetails": [{"detail, o:errorCode": text}]}
+  netsuite_page: {items: [netsuite_row], hasMore: bool, links: [{href: text}]}
+  netsuite_reference: {"id, refName": text}
+
+  # The columns of all our queries in SuiteQL, many under a name that the query gives them.
+  netsuite_row:
+    id, externalid, tranid, otherrefnum, memo, status, createdfrom, entity, customer, vendor, currency, symbol, line, item, target: any
+    entityid, companyname, firstname, lastname, name, fullname, displayname, itemid, email, phone, taxid, parent, subtype: any
+    addr1, addr2, city, zip, country, iban, acct_no, bank_no, acctnumber, custbody_11187_pref_entity_bank, custbody_15529_vendor_entity_bank: any
+    amount, net, tax, taxrate, taxtype, rate, foreignamount, foreignamountunpaid, foreigntotal, quantity, quantitybilled, quantityshiprecv: any
+    booked, changed, changed_at, closed, dated, origin, originkey, originmemo, originrefnum: any
+    on_bank, on_clearing, on_fees, on_gift_cards, on_other, on_receivable, on_revenue, on_tax: any
+    fulfillable, isclosed, isinactive, isperson, paymenthold, posting, voided: T | F
+    type, origintype: SalesOrd | CustInvc | CustCred | CustRfnd | CashSale | CashRfnd | RtnAuth | PurchOrd | VendBill | VendCred | VendAuth | ...
+    itemtype: InvtPart | Service | ...
+    use: bank | clearing | ...
+
+  # The fields of all types of objects that we read by their id.
+  netsuite_record:
+    id, tranId, entityId, companyName, symbol, message: text
+    dueDate: date
+    total, taxTotal, amountRemaining, payment, unapplied: number
+    isInactive, isPerson: bool
+    account, category, currency, customer, entity, location, approvalStatus, shipStatus: netsuite_reference
+    status: {id: Voided | V | ...}
+    addressBook: {items: [{internalId: any, defaultBilling: bool}]}
+    apply: {items: [{amount: number, apply: bool, doc: netsuite_reference}]}
+    currencyList: {items: [{currency: netsuite_reference}]}
+    item: {items: [netsuite_line]}
+    line: {items: [{account: netsuite_reference, "credit, debit": number}]}
+    taxDetails: {items: [{"taxAmount, taxRate": number, "taxCode, taxType, taxDetailsReference": netsuite_reference}]}
+    taxRegistration: {items: [{taxRegistrationNumber: text}]}
+  netsuite_line:
+    line, amount, quantity, quantityBilled: number
+    taxDetailsReference: text
+    item, location: netsuite_reference
+    itemType: {id: Description | Group | EndGroup | Subtotal | ...}

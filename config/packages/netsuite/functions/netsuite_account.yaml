@@ -2,7 +2,7 @@
 
 functions:
   netsuite_error:
-    takes: {body: any}
+    takes: {body: netsuite_page}
     returns: text
     is: "default(body['o:errorDetails'], []).map(error, error.detail).join(' ')"
 

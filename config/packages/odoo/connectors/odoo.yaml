@@ -24,6 +24,7 @@ breaker: {failures: 10, open_for: 1m}
 strict: true
 link: "https://your-company.odoo.com/odoo/res.partner/{id}"
 response_max: 16777216
+receives: {"name, message": text, error: any}
 
 outcomes:
   - {when: "status == 200 && type(body) == map && has(body.error)", is: unclear}
@@ -48,12 +49,14 @@ operations:
     idempotency: none
     uncertain: probe
     ask_first: true                                   # one with this number, even if archived, is taken over as is, until the next change
+    receives: [number]
     outcomes:
       - {when: "status == 200", is: ok, result: {id: "body[0]"}}
     probe:
       method: POST
       path: /json/2/res.partner/search_read
       body: {domain: "[['ref', '=', input.number], ['active', 'in', [true, false]]]", fields: "['id']", limit: 2}
+      receives: [{id: number}]
       found: "status == 200 && size(body) == 1 && has(body[0].id)"
       absent: "status == 200 && body == []"
       result: {id: "body[0].id"}
@@ -85,6 +88,7 @@ operations:
       order: "'id'"
       limit: 100
     idempotency: natural
+    receives: [{id: number, "name, email, ref, write_date": text}]
     outcomes:
       - when: "status == 200"
         is: ok
@@ -127,6 +131,7 @@ operations:
           + (default(input.currency, '') == '' ? [] : [input.currency])).map(cell, i == 0 ? cell : ''))
     idempotency: none
     uncertain: probe
+    receives: {ids: [number], messages: [{message: text}]}
     outcomes:
       - {when: "status == 200 && body.ids != false && size(body.ids) == 1", is: ok, result: {id: "body.ids[0]"}}
       - {when: "status == 200", is: failed, detail: "'no invoice was created. ' + body.messages.map(one, one.message).join(' ')"}
@@ -134,6 +139,7 @@ operations:
       method: POST
       path: /json/2/account.move/search_read
       body: {domain: "[['move_type', '=', 'out_invoice'], ['ref', '=', input.reference]]", fields: "['id']", limit: 2}
+      receives: [{id: number}]
       found: "status == 200 && size(body) == 1 && has(body[0].id)"
       absent: "status == 200 && body == []"
       result: {id: "body[0].id"}
@@ -146,12 +152,14 @@ operations:
     idempotency: none                                 # Odoo refuses an invoice that is posted (`_post` of account.move)
     uncertain: probe
     ask_first: true
+    receives: {type: text}
     outcomes:
       - {when: "status == 200 && (type(body) != map || has(body.type))", is: ok, result: {id: input.id}}
     probe:
       method: POST
       path: /json/2/account.move/search_read
       body: {domain: "[['id', '=', int(input.id)], ['state', '=', 'posted']]", fields: "['id']"}
+      receives: [{id: number}]
       found: "status == 200 && size(body) == 1 && has(body[0].id)"
       absent: "status == 200 && body == []"
       result: {id: input.id}
@@ -161,6 +169,7 @@ operations:
     path: /json/2/account.move/read
     body: {ids: "[int(input.id)]", fields: "['name', 'state', 'payment_state', 'amount_untaxed', 'amount_total', 'amount_residual', 'currency_id']"}
     idempotency: read
+    receives: [{"id, amount_untaxed, amount_total, amount_residual": number, "name, state, payment_state": text, currency_id: list}]
     outcomes:
       - {when: "status == 200 && body == []", is: failed, detail: "'there is no invoice with the id ' + string(input.id)"}
       - when: "status == 200"

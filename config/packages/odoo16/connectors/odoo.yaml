@@ -28,6 +28,7 @@ retry: {base: 1s, cap: 10m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true
 response_max: 16777216
+receives: {jsonrpc: text, error: {data: {"name, message": text}}}
 
 # Errors have the status 200, and their transaction is rolled back.
 outcomes:

@@ -19,6 +19,7 @@ retry: {base: 1s, cap: 10m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true
 response_max: 16777216
+receives: {"name, message": text}
 
 outcomes:
   - {when: "status == 409", is: busy, detail: body.message}
@@ -30,6 +31,7 @@ operations:
     path: /json/2/{input.model}/search_read
     body: {domain: input.domain, fields: input.fields, order: "default(input.order, 'id')", limit?: input.limit, context: {active_test: "false"}}
     idempotency: read
+    receives: ["odoo_crm_models[input.model]"]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 
@@ -61,3 +63,32 @@ checks:
     call: search
     with: {model: "'sale.order'", domain: "[]", fields: "['partner_invoice_id']", limit: 1}
     fix: "Install the app Sales, and give the key's user the right `User: All Documents`."
+
+# The objects that the system sends, with the members that we read.
+# The fields are those of the models in Odoo 19's source. An empty one is `false`, and a Many2one is the list of an id and a name.
+objects:
+  odoo_crm_models:
+    account.tax: odoo_crm_tax
+    mail.message: odoo_crm_mail_message
+    product.product: odoo_crm_product
+    res.partner: odoo_crm_partner
+    sale.order: odoo_crm_sale_order
+    sale.order.line: odoo_crm_sale_order_line
+  odoo_crm_tax: {amount: number, amount_type: group | fixed | percent | division, id: number}
+  odoo_crm_mail_message: {subject: text}
+  odoo_crm_product: {default_code: text, id: number, uom_id: list}
+  odoo_crm_partner:
+    city, country_code, email, name, street, street2, vat, zip: text
+    id: number
+    is_company: bool
+    commercial_partner_id: list
+  odoo_crm_sale_order:
+    client_order_ref, date_order, name, write_date: text
+    amount_tax, amount_total, id, invoice_count: number
+    currency_id, partner_invoice_id, partner_shipping_id, payment_term_id: list
+    state: draft | sent | sale | cancel
+  odoo_crm_sale_order_line:
+    name: text
+    price_subtotal, price_total, product_uom_qty: number
+    order_id, product_id, product_uom_id: list
+    tax_ids: [number]

@@ -25,7 +25,10 @@ fields:
   books: {type: [posting], large: true}
   found: [found_document]
   plan: plan
-  step: text
+  step: >-
+    search | find_customer | identify | credit_check | calculate_tax | void_tax | sales_order | address | reduction | closing | invoice |
+    own_payment | payment | ship_order | stop_shipment | read_deliveries | tell_shop | delivery | part_delivery | return | part_return |
+    sync | items | hold | edit | ask
   paying: posting
   leftovers: [text]
   not_before: date

@@ -25,7 +25,7 @@ types:
   ledger_booking:
     id: text
     number?: text
-    standing: text             # draft, posted, cancelled, or reopened: a person has reset it to a draft
+    standing: draft | posted | cancelled | reopened      # reopened: a person has reset it to a draft
     customer_id?: text         # the one that was asked for, if it is the same under another id; required unless money pays its target
     total: money
     tax?: money                # of an invoice, a credit note or a sales order
@@ -39,7 +39,7 @@ types:
     hint?: map
 
   # The invoice that a payment or a credit note is for, or the credit note of a refund. Without a `standing` it is posted.
-  ledger_target: {number: text, open: money, customer_id?: text, standing?: text, hint?: map}
+  ledger_target: {number: text, open: money, customer_id?: text, standing?: draft | posted | cancelled | reopened, hint?: map}
 
   ledger_bookings:
     bookings: [ledger_booking]
@@ -50,7 +50,7 @@ types:
 
   # A booking that is wanted. The members are those of the call to `receivables`.
   ledger_request:
-    kind: text                 # invoice, credit_note, payment, on_account, refund, payout, entry or sales_order
+    kind: invoice | credit_note | payment | on_account | refund | payout | entry | sales_order
     reference: text
     customer_id?: text
     date?: date

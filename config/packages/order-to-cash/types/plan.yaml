@@ -4,10 +4,11 @@ types:
   # The amounts are in the currency of its posting.
   posted_line: {sku?: text, quantity: number, net?: number, tax?: number, tax_rate?: number, shipping?: bool, liability?: text}
 
-  # The kinds that the ERP gets are sales_order, closing, reduction, delivery, part_delivery, return, part_return, invoice, credit (for an
-  # edit), refund, rest (for a cancellation) and payment. The kinds edit, waiver, goods_back, own_delivery and note are only remembered.
+  # A credit is for an edit, and a rest for a cancellation. The last five kinds are only remembered, and the ERP does not get them.
   posting:
-    kind: text
+    kind: >-
+      sales_order | closing | reduction | delivery | part_delivery | return | part_return | invoice | credit | refund | rest | payment |
+      edit | waiver | goods_back | own_delivery | note
     date: date
     amount: money
     reference?: text           # these three are its own, or those of the sales order or invoice that it concerns
@@ -23,6 +24,7 @@ types:
     next: text
     postings: [posting]        # of a question: what is recorded if the person agrees
     order?: map                # for the documents of an edit or of a partial shipment: their date, lines, tax and total
-    topic?: text               # of a question. It decides which choices are offered
+    # Of a question. It decides which choices are offered.
+    topic?: change | stock | return | documents | go_live | balance | customer | shipment | unshipped | delivery | refund | leftover
     cause?: text
     reason?: text

@@ -27,6 +27,7 @@ retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 8388608
+receives: personio_failure
 
 outcomes:
   - {when: "status in [200, 400, 403, 404, 422] && type(body) == map && has(body.error)", is: failed, detail: body.error.message}
@@ -36,5 +37,20 @@ operations:
     method: GET
     path: /company/employees
     query: {limit: "100", offset: input.offset}
+    receives: personio_employees
     outcomes:
       - {when: "status == 200 && body.success", is: ok, result: {rows: "body.data.map(one, one.attributes)", total: body.metadata.total_elements}}
+
+# The objects that the system sends, with the members that we read.
+# They are named as our expressions read them, and are not checked against a description by the vendor.
+objects:
+  personio_failure: {success: bool, error: {message: text}}
+  personio_employees: {data: [personio_employee], metadata: {total_elements: number}}
+  personio_employee:
+    attributes:
+      id, fix_salary: {value: any}
+      first_name, last_name, email, position, hire_date, contract_end_date, termination_date, last_working_day: {value: text}
+      status: {value: active | inactive | ...}
+      fix_salary_interval: {value: monthly | yearly | ...}
+      department: {value: {attributes: {name: text}}}
+      supervisor: {value: personio_employee}

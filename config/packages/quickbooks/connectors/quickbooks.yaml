@@ -33,6 +33,7 @@ retry: {base: 1s, cap: 10m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true
 response_max: 16777216                                # a query returns up to 1,000 whole records
+receives: quickbooks_failure
 
 # Some faults come with status 200 (intuit/QuickBooks-V3-PHP-SDK, issues 211 and 413).
 outcomes:
@@ -58,11 +59,13 @@ operations:
       BillAddr?: {Line1: input.street, City: input.city, PostalCode: input.postal_code, Country: input.country}
     idempotency: header
     uncertain: probe
+    receives: quickbooks_answer
     result: {id: body.Customer.Id, sync_token: body.Customer.SyncToken}
     probe:
       method: GET
       path: /query
       query: {query: "'select * from Customer where DisplayName = \\'' + input.name.replace('\\\\', '\\\\\\\\').replace(\"'\", \"\\\\'\") + '\\''", minorversion: "75"}
+      receives: quickbooks_answer
       found: "status == 200 && size(default(body.QueryResponse.Customer, [])) == 1"
       absent: "status == 200 && has(body.QueryResponse) && size(default(body.QueryResponse.Customer, [])) == 0"
       result: {id: "body.QueryResponse.Customer[0].Id", sync_token: "body.QueryResponse.Customer[0].SyncToken"}
@@ -71,6 +74,7 @@ operations:
     method: GET
     path: "/customer/{input.id}"
     query: {minorversion: "75"}
+    receives: quickbooks_answer
     result: {id: body.Customer.Id, sync_token: body.Customer.SyncToken, name: body.Customer.DisplayName, active: body.Customer.Active}
 
   # What is not sent stays as it is. `sync_token` is that of `get_customer`; if somebody was faster, the change is refused: read again.
@@ -88,6 +92,7 @@ operations:
     idempotency: header
     key_kept: 1h                                      # a guess: Intuit's "Request ID update" (blogs.intuit.com, 2015) names no time
     uncertain: resend
+    receives: quickbooks_answer
     result: {id: body.Customer.Id, sync_token: body.Customer.SyncToken}
 
   # What has changed since a time, the oldest change first. Poll it with `by: {time: item.changed_at, id: item.id, order: time}`.
@@ -99,6 +104,7 @@ operations:
         'select * from Customer where MetaData.LastUpdatedTime >= \'' + input.cursor.since + '\' orderby MetaData.LastUpdatedTime startposition '
         + string(default(input.cursor.skip, 0) + 1) + ' maxresults 100'
       minorversion: "75"
+    receives: quickbooks_answer
     result:
       customers: >-
         ('Customer' in body.QueryResponse ? body.QueryResponse.Customer : [])
@@ -121,6 +127,7 @@ operations:
         'SalesItemLineDetail': {'ItemRef': {'value': line.item}, 'Qty': line.quantity, 'UnitPrice': line.unit_price}})
     idempotency: header
     uncertain: probe
+    receives: quickbooks_answer
     result:
       id: "body.Invoice.Id"
       total: "body.Invoice.TotalAmt"
@@ -135,6 +142,7 @@ operations:
       method: GET
       path: /query
       query: {query: "'select * from Invoice where DocNumber = \\'' + input.number.replace('\\\\', '\\\\\\\\').replace(\"'\", \"\\\\'\") + '\\''", minorversion: "75"}
+      receives: quickbooks_answer
       found: "status == 200 && size(default(body.QueryResponse.Invoice, [])) == 1"
       absent: "status == 200 && has(body.QueryResponse) && size(default(body.QueryResponse.Invoice, [])) == 0"
       result:
@@ -147,6 +155,7 @@ operations:
     method: GET
     path: "/invoice/{input.id}"
     query: {minorversion: "75"}
+    receives: quickbooks_answer
     result: {id: body.Invoice.Id, sync_token: body.Invoice.SyncToken, total: body.Invoice.TotalAmt, open: body.Invoice.Balance}
 
   # `reference` has at most 21 characters. By it a payment is found again, among those of this customer, day and invoice: one
@@ -163,6 +172,7 @@ operations:
       Line: [{Amount: input.amount, LinkedTxn: [{TxnId: input.invoice_id, TxnType: "'Invoice'"}]}]
     idempotency: header
     uncertain: probe
+    receives: quickbooks_answer
     result: {id: body.Payment.Id, amount: body.Payment.TotalAmt}
     expect:
       - that: "result.amount == dec(input.amount)"
@@ -171,6 +181,7 @@ operations:
       method: GET
       path: /query
       query: {query: "'select * from Payment where CustomerRef = \\'' + input.customer_id + '\\' and TxnDate = \\'' + input.date + '\\''", minorversion: "75"}
+      receives: quickbooks_answer
       found: >-
         status == 200 && size(default(body.QueryResponse.Payment, []).filter(one, default(one.PaymentRefNum, '') == input.reference
         && flatten(default(one.Line, []).map(line, line.LinkedTxn)).exists(link, link.TxnType == 'Invoice' && link.TxnId == string(input.invoice_id)))) == 1
@@ -195,3 +206,177 @@ subscribes:
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
     id: result.id
+
+# The objects that the system sends, with the members that we read.
+# They are those of python-quickbooks 0.9, which is not by Intuit. It lacks `PONumber`, the report and the errors, which are not checked.
+objects:
+  quickbooks_answer:
+    CreditMemo: quickbooks_credit_memo
+    Customer: quickbooks_customer
+    ExchangeRate: {Rate: number}
+    Invoice: quickbooks_invoice
+    Item: quickbooks_item
+    JournalEntry: quickbooks_journal_entry
+    Payment: quickbooks_payment
+    Preferences: quickbooks_preferences
+    Purchase: quickbooks_purchase
+    QueryResponse: quickbooks_found
+  quickbooks_credit_memo:
+    DocNumber, Id, PrivateNote, SyncToken, TxnDate: text
+    Balance, RemainingCredit, TotalAmt: number
+    BillEmail: quickbooks_email_address
+    CurrencyRef, CustomerRef, DepositToAccountRef: quickbooks_ref
+    CustomField: [quickbooks_custom_field]
+    CustomerMemo: quickbooks_customer_memo
+    Line: [quickbooks_document_line]
+    MetaData: quickbooks_meta
+    TxnTaxDetail: quickbooks_txn_tax_detail
+  quickbooks_customer:
+    DisplayName, Id, Notes, PrimaryTaxIdentifier, SyncToken: text
+    Active, Job: bool
+    BillAddr, ShipAddr: quickbooks_address
+    CurrencyRef: quickbooks_ref
+    MetaData: quickbooks_meta
+    PrimaryEmailAddr: quickbooks_email_address
+    PrimaryPhone: {FreeFormNumber: text}
+  quickbooks_invoice:
+    DocNumber, DueDate, Id, PONumber, PrivateNote, SyncToken, TxnDate: text
+    Balance, Deposit, TotalAmt: number
+    BillAddr, ShipAddr: quickbooks_address
+    BillEmail: quickbooks_email_address
+    CurrencyRef, CustomerRef, DepositToAccountRef: quickbooks_ref
+    CustomField: [quickbooks_custom_field]
+    CustomerMemo: quickbooks_customer_memo
+    Line: [quickbooks_document_line]
+    LinkedTxn: [quickbooks_linked_txn]
+    MetaData: quickbooks_meta
+    TxnTaxDetail: quickbooks_txn_tax_detail
+  quickbooks_item:
+    FullyQualifiedName, Id, Name, Sku, SyncToken: text
+    UnitPrice: number
+    Active, Taxable: bool
+    IncomeAccountRef, SalesTaxCodeRef: quickbooks_ref
+    MetaData: quickbooks_meta
+    Type: Category | Group | NonInventory | Service | ...
+  quickbooks_journal_entry:
+    DocNumber, Id, PrivateNote, SyncToken, TxnDate: text
+    TotalAmt: number
+    CurrencyRef: quickbooks_ref
+    Line: [quickbooks_document_line]
+    MetaData: quickbooks_meta
+    TxnTaxDetail: quickbooks_txn_tax_detail
+  quickbooks_payment:
+    Id, PaymentRefNum, PrivateNote, SyncToken, TxnDate: text
+    TotalAmt: number
+    CreditCardPayment: map
+    CurrencyRef, CustomerRef, DepositToAccountRef: quickbooks_ref
+    Line: [quickbooks_document_line]
+    MetaData: quickbooks_meta
+  quickbooks_preferences:
+    SyncToken: text
+    CurrencyPrefs: {HomeCurrency: quickbooks_ref, MultiCurrencyEnabled: bool}
+    SalesFormsPrefs: {AutoApplyCredit: bool, CustomTxnNumbers: bool}
+    TaxPrefs: {TaxGroupCodeRef: quickbooks_ref, UsingSalesTax: bool}
+  quickbooks_purchase:
+    DocNumber, Id, PrivateNote, SyncToken, TxnDate: text
+    TotalAmt: number
+    Credit: bool
+    AccountRef, CurrencyRef, EntityRef: quickbooks_ref
+    Line: [quickbooks_document_line]
+    LinkedTxn: [quickbooks_linked_txn]
+    MetaData: quickbooks_meta
+    TxnTaxDetail: quickbooks_txn_tax_detail
+  quickbooks_found:
+    Account: [quickbooks_account]
+    BillPayment: [quickbooks_bill_payment]
+    CompanyInfo: [{Country: text}]
+    CreditMemo: [quickbooks_credit_memo]
+    Customer: [quickbooks_customer]
+    Deposit: [quickbooks_deposit]
+    Employee, Vendor: list
+    Invoice: [quickbooks_invoice]
+    Item: [quickbooks_item]
+    JournalEntry: [quickbooks_journal_entry]
+    Payment: [quickbooks_payment]
+    Preferences: [quickbooks_preferences]
+    Purchase: [quickbooks_purchase]
+    RefundReceipt: [quickbooks_refund_receipt]
+    SalesReceipt: [quickbooks_sales_receipt]
+    TaxCode: [{Id: text, Name: text, SalesTaxRateList: {TaxRateDetail: [{TaxRateRef: quickbooks_ref}]}}]
+    TaxRate: [{Id: text, Name: text, RateValue: number}]
+    Transfer: [quickbooks_transfer]
+  quickbooks_email_address: {Address: text}
+  quickbooks_ref: {name: text, type: Customer | ..., value: text}
+  quickbooks_custom_field: {StringValue: text}
+  quickbooks_customer_memo: {value: text}
+  quickbooks_document_line:
+    Description: text
+    Amount: number
+    AccountBasedExpenseLineDetail: {AccountRef: quickbooks_ref}
+    DepositLineDetail: {AccountRef: quickbooks_ref, CheckNum: text}
+    DiscountLineDetail: {DiscountAccountRef: quickbooks_ref}
+    GroupLineDetail: map
+    LinkedTxn: [quickbooks_linked_txn]
+    SalesItemLineDetail: {ItemAccountRef: quickbooks_ref, ItemRef: quickbooks_ref, TaxCodeRef: quickbooks_ref}
+    JournalEntryLineDetail: {AccountRef: quickbooks_ref, PostingType: Debit | ...}
+  quickbooks_meta: {CreateTime: text, LastUpdatedTime: text}
+  quickbooks_txn_tax_detail:
+    TotalTax: number
+    TaxLine: [{Amount: number, TaxLineDetail: {NetAmountTaxable: number, TaxRateRef: quickbooks_ref}}]
+    TxnTaxCodeRef: quickbooks_ref
+  quickbooks_address:
+    City, Country, Line1, Line2, PostalCode: text
+  quickbooks_linked_txn:
+    TxnId: gift_cards | other | receivable | revenue | tax | ...
+    TxnType: Check | CreditMemo | Expense | Invoice | Payment | ...
+  quickbooks_account:
+    FullyQualifiedName, Id, Name: text
+    CurrencyRef: quickbooks_ref
+    AccountSubType: GlobalTaxPayable | SalesTaxPayable | UndepositedFunds | ...
+    AccountType: Accounts Receivable | Bank | Income | ...
+    Classification: Expense | ...
+  quickbooks_bill_payment:
+    DocNumber, Id, PrivateNote: text
+    TotalAmt: number
+    CheckPayment: {BankAccountRef: quickbooks_ref}
+    CreditCardPayment: {CCAccountRef: quickbooks_ref}
+    CurrencyRef: quickbooks_ref
+    Line: [quickbooks_document_line]
+    MetaData: quickbooks_meta
+  quickbooks_deposit:
+    DocNumber, Id, PrivateNote, TxnDate: text
+    TotalAmt: number
+    CashBack: {AccountRef: quickbooks_ref, Amount: number}
+    CurrencyRef, DepositToAccountRef: quickbooks_ref
+    Line: [quickbooks_document_line]
+    MetaData: quickbooks_meta
+  quickbooks_refund_receipt:
+    DocNumber, Id, PaymentRefNum, PrivateNote, TxnDate: text
+    Balance, TotalAmt: number
+    BillEmail: quickbooks_email_address
+    CheckPayment, CreditCardPayment: map
+    CurrencyRef, CustomerRef, DepositToAccountRef: quickbooks_ref
+    CustomField: [quickbooks_custom_field]
+    CustomerMemo: quickbooks_customer_memo
+    Line: [quickbooks_document_line]
+    MetaData: quickbooks_meta
+    TxnTaxDetail: quickbooks_txn_tax_detail
+  quickbooks_sales_receipt:
+    DocNumber, Id, PaymentRefNum, PrivateNote, TxnDate: text
+    Balance, TotalAmt: number
+    BillEmail: quickbooks_email_address
+    CreditCardPayment: any
+    CurrencyRef, CustomerRef, DepositToAccountRef: quickbooks_ref
+    CustomField: [quickbooks_custom_field]
+    CustomerMemo: quickbooks_customer_memo
+    Line: [quickbooks_document_line]
+    MetaData: quickbooks_meta
+    TxnTaxDetail: quickbooks_txn_tax_detail
+  quickbooks_transfer:
+    Id, PrivateNote, TxnDate: text
+    Amount: number
+    FromAccountRef, ToAccountRef: quickbooks_ref
+    MetaData: quickbooks_meta
+  quickbooks_failure: {Fault: quickbooks_fault, QueryResponse: {Fault: quickbooks_fault}}
+  quickbooks_fault: {type: ValidationFault | ..., Error: [{"code, Message, Detail": text}]}
+  quickbooks_report: {Header: {EndPeriod: date}, Rows: {Row: [{ColData: [{"id, value": text}], Rows: map}]}}

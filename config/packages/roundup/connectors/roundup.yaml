@@ -23,6 +23,7 @@ timeout: 30s
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
+receives: roundup_failure
 
 outcomes:
   - {when: "status in [400, 403, 404, 405, 409, 422]", is: failed, detail: "default(body.error.msg, 'Roundup has answered ' + string(status))"}
@@ -34,12 +35,14 @@ operations:
     method: GET
     path: /rest/data/issue
     query: {title: input.title, "@fields": "'title,status'", "@verbose": "'2'"}
+    receives: roundup_answer
     result: {issues: body.data.collection}
 
   read:
     method: GET
     path: /rest/data/{input.kind}/{input.id}
     query: {"@verbose": "string(default(input.verbose, 2))"}
+    receives: roundup_answer
     result: {values: body.data.attributes, etag: "body.data['@etag']"}
 
   create:
@@ -47,6 +50,7 @@ operations:
     path: /rest/data/issue
     body: input.values
     idempotency: none
+    receives: roundup_answer
     result: {id: body.data.id}
 
   # A message that no issue has is shown nowhere. An issue refuses one without an author, which the API does not set.
@@ -55,6 +59,7 @@ operations:
     path: /rest/data/msg
     body: {content: input.text, author: author()}
     idempotency: harmless
+    receives: roundup_answer
     result: {id: body.data.id}
 
   change:
@@ -63,6 +68,7 @@ operations:
     headers: {If-Match: input.etag}
     body: input.values
     idempotency: natural
+    receives: roundup_answer
     result: {id: body.data.id}
 
 checks:
@@ -78,3 +84,10 @@ checks:
     call: read
     with: {kind: "'user'", id: "'username=' + author()"}
     fix: Name one of the tracker's users in the setting `author`.
+
+# The objects that the system sends, with the members that we read.
+# They are not checked against a description; the tests run the connector against a real Roundup.
+objects:
+  roundup_failure: {error: {msg: text}}
+  roundup_answer: {data: {"id, @etag": text, attributes: roundup_item, collection: [roundup_item]}}
+  roundup_item: {"id, title, content": text, status: {name: resolved | ...}, messages: [{id: text}]}

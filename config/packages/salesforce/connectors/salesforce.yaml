@@ -25,6 +25,7 @@ retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 8388608
+receives: [salesforce_error]
 
 outcomes:
   - {when: "status == 403 && default(body[0].errorCode, '') == 'REQUEST_LIMIT_EXCEEDED'", is: throttled, wait: "300"}
@@ -37,13 +38,33 @@ operations:
     path: /services/data/v62.0/query
     follow: "default(input.next, null)"
     query: {q?: input.query}
+    receives: salesforce_page
     result: {records: body.records, done: body.done, next: "default(body.nextRecordsUrl, null)"}
 
   # Records have a currency only in an org with multiple currencies (Connect REST API, "Organization").
   get_organization:
     method: GET
     path: /services/data/v62.0/connect/organization
+    receives: salesforce_organization
     result:
       multiple_currencies: body.features.multiCurrency
       currency: "default(body.features.defaultCurrencyIsoCode, null)"
       timezone: "default(body.userSettings.timeZone.name, 'UTC')"
+
+# The objects that the system sends, with the members that we read.
+# The columns of all our queries. They are in the standard schema of JSforce 3.10, but for our own field and `CurrencyIsoCode`, which only an
+# org with several currencies has. The errors and the organization are not checked.
+objects:
+  salesforce_error: {errorCode: ENTITY_IS_DELETED | REQUEST_LIMIT_EXCEEDED | ..., message: text}
+  salesforce_organization: {features: {defaultCurrencyIsoCode: text, multiCurrency: bool}, userSettings: {timeZone: {name: text}}}
+  salesforce_page: {records: [salesforce_row], done: bool, nextRecordsUrl: text}
+  salesforce_row:
+    Id, Name, ApiName, AccountId, ParentId, MasterRecordId, Syncline_Key__c, ProductCode, StageName, CurrencyIsoCode, Email, Phone: text
+    BillingStreet, BillingCity, BillingState, BillingPostalCode, BillingCountry: text
+    ShippingStreet, ShippingCity, ShippingState, ShippingPostalCode, ShippingCountry: text
+    CreatedDate, LastModifiedDate, SystemModstamp: text
+    CloseDate: date
+    Amount, Quantity, TotalPrice, UnitPrice: number
+    IsActive, IsClosed, IsDeleted, IsWon: bool
+    Account, Contact, Parent, Product2: salesforce_row
+    OpportunityContactRoles, OpportunityHistories, OpportunityLineItems: salesforce_page

@@ -21,6 +21,7 @@ retry: {base: 1s, cap: 1m, within: 24h}
 breaker: {failures: 10, open_for: 10s}
 strict: true
 response_max: 8388608
+receives: scim_failure
 
 outcomes:
   - {when: "status in [400, 403]", is: failed, detail: "default(body.detail, 'the directory has answered ' + string(status))"}
@@ -31,12 +32,14 @@ operations:
     method: GET
     path: /Users
     query: {filter?: input.filter, startIndex?: input.first, count: "200"}
+    receives: {Resources: [scim_user], totalResults: number}
     outcomes:
       - {when: "status == 200 && has(body.totalResults)", is: ok, result: {users: "default(body.Resources, [])", total: body.totalResults}}
 
   read:
     method: GET
     path: /Users/{input.id}
+    receives: scim_user
     outcomes:
       - {when: "status == 200", is: ok, result: {user: body, id: body.id}}
       - {when: "status == 404 && string(default(body.status, '')) == '404'", is: ok, result: {user: null}}
@@ -47,6 +50,7 @@ operations:
     headers: {Content-Type: "'application/scim+json'"}
     body: input.user
     idempotency: none
+    receives: scim_user
     outcomes:
       - {when: "status == 201", is: ok, result: {user: body, id: body.id}}
       - {when: "status == 409", is: ok, result: {user: null}}
@@ -58,6 +62,7 @@ operations:
     headers: {Content-Type: "'application/scim+json'"}
     body: {schemas: "['urn:ietf:params:scim:api:messages:2.0:PatchOp']", Operations: input.operations}
     idempotency: natural
+    receives: scim_user
     outcomes:
       - {when: "status == 204 || status == 200 && has(body.id)", is: ok, result: {status: "'done'"}}
       - {when: "status == 409", is: ok, result: {status: "'taken'"}}
@@ -68,3 +73,14 @@ checks:
     call: search
     with: {filter: "'userName eq \"nobody\" or externalId eq \"nobody\" or emails.value eq \"nobody\" or displayName eq \"nobody\"'"}
     fix: Check SCIM_URL, which ends before /Users, and that the token may read users.
+
+# The objects that the system sends, with the members that we read.
+# They are not checked against a description; the tests run the connector against a real server.
+objects:
+  scim_failure: {"detail, status": text}
+  scim_user:
+    id, externalId, userName, displayName, title: text
+    active: bool
+    name: {"formatted, givenName, familyName": text}
+    emails: [{value: text, type: work | ..., primary: bool}]
+    "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User": {department: text}

@@ -21,6 +21,7 @@ timeout: 30s
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
+receives: servicenow_failure
 
 outcomes:
   - {when: "status in [400, 403, 404]", is: failed, detail: "body.error.message + ': ' + default(body.error.detail, '')"}
@@ -30,6 +31,7 @@ operations:
     method: GET
     path: /api/now/table/sc_request
     query: {sysparm_query: input.query, sysparm_fields: "'sys_id'", sysparm_limit: "'2'"}
+    receives: {result: [servicenow_request]}
     outcomes:
       - {when: "status == 200 && type(body.result) == list", is: ok, result: {rows: body.result}}
 
@@ -38,6 +40,7 @@ operations:
     path: /api/now/table/sc_request
     body: input.values
     idempotency: none
+    receives: {result: servicenow_request}
     result: {id: body.result.sys_id}
 
   change_request:
@@ -45,4 +48,11 @@ operations:
     path: /api/now/table/sc_request/{input.id}
     body: input.values
     idempotency: none
+    receives: {result: servicenow_request}
     result: {id: body.result.sys_id}
+
+# The objects that the system sends, with the members that we read.
+# They are named as our expressions read them, and are not checked against a description by the vendor.
+objects:
+  servicenow_failure: {error: {"message, detail": text}}
+  servicenow_request: {sys_id: text}

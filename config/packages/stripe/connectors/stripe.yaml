@@ -20,6 +20,7 @@ retry: {base: 500ms, cap: 5m, within: 20h}            # Stripe remembers keys fo
 breaker: {failures: 10, open_for: 30s}
 strict: true
 link: "https://dashboard.stripe.com/search?query={id}"
+receives: {error: stripe_error}
 
 # Stripe answers a key as it did the first time, for 24 hours, also with an error. A call that got a 500 may still take effect, so another
 # key could apply it twice (docs.stripe.com/error-low-level).
@@ -47,6 +48,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_customer
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
 
@@ -70,6 +72,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_customer
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
 
@@ -78,6 +81,7 @@ operations:
     method: GET
     path: /v1/customers
     query: {limit: "100", starting_after?: input.cursor}
+    receives: {data: [stripe_customer], has_more: bool}
     outcomes:
       - when: "status == 200"
         is: ok
@@ -101,6 +105,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_invoice
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status}}
 
@@ -117,6 +122,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: {"id, currency": text, amount: number}
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
     expect:
@@ -132,12 +138,14 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_invoice
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status, number: body.number, url: body.hosted_invoice_url}}
 
   get_invoice:
     method: GET
     path: "/v1/invoices/{input.id}"
+    receives: stripe_invoice
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status, total: body.total, open: body.amount_remaining}}
 
@@ -149,6 +157,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_invoice
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status}}
 
@@ -161,6 +170,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_invoice
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status}}
 
@@ -176,6 +186,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_payment_intent
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status}}
     expect:
@@ -185,6 +196,7 @@ operations:
   get_payment:
     method: GET
     path: "/v1/payment_intents/{input.id}"
+    receives: stripe_payment_intent
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status, received: body.amount_received}}
 
@@ -196,6 +208,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_payment_intent
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status}}
 
@@ -207,6 +220,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_refund
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status}}
     expect:
@@ -218,6 +232,7 @@ operations:
     method: GET
     path: /v1/balance_transactions
     query: {payout: input.payout, limit: "100", starting_after?: input.cursor}
+    receives: {data: [stripe_balance_transaction], has_more: bool}
     outcomes:
       - when: "status == 200"
         is: ok
@@ -242,3 +257,65 @@ subscribes:
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
     id: result.id
+
+# The objects that the system sends, with the members that we read.
+# They are those of Stripe's library for Python (stripe 17.2). A member that we expand is an id where we do not.
+objects:
+  stripe_balance_transaction:
+    currency, id: text
+    amount, created, exchange_rate, fee, net: number
+    source: stripe_balance_source
+    balance_type: issuing | payments | refund_and_dispute_prefunding | risk_reserved
+    reporting_category: >-
+      charge | charge_failure | dispute | dispute_reversal | fee | partial_capture_reversal | payout | payout_reversal | refund |
+      refund_failure | ...
+    type: payout | stripe_fee | stripe_fx_fee | tax_fee | ...
+  stripe_customer:
+    email, id, name, phone: text
+    deleted: bool
+    address: stripe_address
+    metadata: {account_id: text, syncline_key: text}
+    tax_ids: {data: [{value: text}]}
+  stripe_invoice:
+    currency, customer, customer_email, customer_name, hosted_invoice_url, id, number: text
+    amount_due, amount_paid, amount_remaining, created, effective_at, ending_balance: number
+    post_payment_credit_notes_amount, pre_payment_credit_notes_amount, starting_balance, total: number
+    customer_address: stripe_address
+    customer_tax_ids: [{value: text}]
+    lines: {data: [stripe_invoice_line_item], has_more: bool}
+    payments: {data: [stripe_invoice_payment]}
+    status_transitions: {finalized_at: number, voided_at: number}
+    total_taxes: [{amount: number}]
+    status: draft | open | paid | uncollectible | void
+  stripe_payment_intent:
+    currency, id: text
+    amount, amount_received: number
+    metadata: {reference: text}
+    status: canceled | processing | requires_action | requires_capture | requires_confirmation | requires_payment_method | succeeded
+  stripe_refund:
+    currency, id: text
+    amount, created: number
+    metadata: {reference: text}
+    status: canceled | failed | pending | requires_action | succeeded | ...
+  stripe_invoice_payment:
+    currency: text
+    amount_paid: number
+    status_transitions: {paid_at: number}
+    payment: {charge: text, payment_intent: text, type: charge | payment_intent | payment_record}
+    status: paid | ...
+  stripe_invoice_line_item:
+    description, id: text
+    amount: number
+    discount_amounts, pretax_credit_amounts: [{amount: number}]
+    period: {end: number, start: number}
+    pricing: {price_details: {product: text}}
+    taxes: [{amount: number, tax_behavior: exclusive | inclusive, tax_rate_details: {tax_rate: text}}]
+  stripe_balance_source:
+    charge, currency, id, original_payout, payment_intent: text
+    amount, amount_captured: number
+    metadata: map
+    reconciliation_status: completed | in_progress | not_applicable
+    status: lost | prevented | ...
+  stripe_address:
+    city, country, line1, line2, postal_code, state: text
+  stripe_error: {"code, message": text}

@@ -19,6 +19,10 @@ batch: {message: row, id: "string(default(body.id, '')) + '@' + string(now)", fo
 
 messages:
   row:
+    receives:
+      id, supplier, number, date, due, currency, total, order, credits, withdrawn: any
+      sku, description, quantity, net, tax_rate, account: any
+      lines: [{"sku, description, quantity, net, tax_rate, account": any}]
     require:
       the columns `id` and `supplier` must have your ids, of letters, digits, `-` and `_`: "is_id(default(body.id, '')) && is_id(default(body.supplier, ''))"
       the column `credits` must have such an id, and a negative `total`, or be empty: >-

@@ -17,6 +17,9 @@ batch: {message: row, id: "string(default(body.id, '')) + '@' + string(now)", fo
 
 messages:
   row:
+    receives:
+      id, name, status, organisation, tax_id, email, street, city, postal_code, country, valid_until: any
+      iban, bic, account_number, routing_number, holder: any
     require:
       the column `id` must have your id of the supplier, of letters, digits, `-` and `_`: "is_id(default(body.id, ''))"
       the column `name` must be filled, and not with the error of a formula: "!default(read_cell(default(body.name, '')), '#').startsWith('#')"

@@ -29,6 +29,7 @@ retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 33554432
+receives: {"message, description": text, error: any}
 
 outcomes:
   - {when: "status == 200 && type(body) == map && has(body.error)", is: unclear}

@@ -19,6 +19,7 @@ retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 33554432
+receives: {message: text}
 
 outcomes:
   - {when: "status == 400 && type(body) == map && has(body.message)", is: failed, detail: body.message}

@@ -25,6 +25,7 @@ operations:
       requesterMemberStateCode?: "own_vat_id() == '' ? null : own_vat_id().substring(0, 2)"
       requesterNumber?: "own_vat_id() == '' ? null : own_vat_id().substring(2)"
     idempotency: read
+    receives: vies_answer
     outcomes:
       - when: "string([default(body.errorWrappers, []), default(body.userError, '')]).matches('UNAVAILABLE|MAX_CONCURRENT_REQ|TIMEOUT')"
         is: busy
@@ -32,3 +33,8 @@ operations:
       - {when: "status == 200 && has(body.valid)", is: ok, result: {valid: body.valid, consultation: "or_null(default(body.requestIdentifier, null))"}}
       - {when: "default(body.errorWrappers[0].error, '') == 'INVALID_INPUT'", is: ok, result: {valid: false}}
       - {when: "status in [200, 400, 403]", is: failed, detail: "body.errorWrappers[0].error"}
+
+# The objects that the system sends, with the members that we read.
+# They are named as our expressions read them, and are not checked against a description by the Commission.
+objects:
+  vies_answer: {valid: bool, "requestIdentifier, userError": text, errorWrappers: [{error: INVALID_INPUT | ...}]}

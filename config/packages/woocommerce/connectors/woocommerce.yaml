@@ -18,6 +18,7 @@ timeout: 30s
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true
+receives: {"code, message": text}
 
 operations:
   create_customer:
@@ -37,6 +38,7 @@ operations:
     idempotency: none
     uncertain: probe
     ask_first: true                                   # who has bought something already is taken over as is, until the next change
+    receives: woocommerce_customer
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}
@@ -44,6 +46,7 @@ operations:
       method: GET
       path: /customers
       query: {email: input.email, role: "'all'"}
+      receives: [woocommerce_customer]
       found: "status == 200 && size(body) == 1"
       absent: "status == 200 && body == []"
       result: {id: "body[0].id"}
@@ -60,6 +63,7 @@ operations:
         .transformMap(field, member, member in default(input.changed, keys(input).filter(name, input[name] != null)), default(input[member], ''))
       meta_data: [{key: "'customer_number'", value: input.number}]
     idempotency: natural
+    receives: woocommerce_customer
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}
@@ -70,6 +74,7 @@ operations:
     path: "/orders/{input.id}"
     body: {status: input.status}
     idempotency: natural
+    receives: woocommerce_order
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id, status: body.status}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}
@@ -80,6 +85,7 @@ operations:
     path: "/orders/{input.id}/notes"
     body: {note: "escape(input.text, 'html')", customer_note: true}
     idempotency: harmless
+    receives: woocommerce_note
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}
@@ -91,6 +97,7 @@ operations:
     body: {amount: "'%.2f'.format([dec(input.amount)])", reason: input.reason, api_refund: true}
     idempotency: none
     uncertain: probe
+    receives: woocommerce_refund
     outcomes:
       - {when: "status == 201", is: ok, result: {id: body.id, amount: dec(body.amount)}}
       - {when: "status == 500 && body.code == 'woocommerce_rest_cannot_create_order_refund'", is: failed, detail: body.message}
@@ -102,6 +109,7 @@ operations:
       method: GET
       path: "/orders/{input.id}/refunds"
       query: {per_page: "100"}
+      receives: [woocommerce_refund]
       found: "status == 200 && size(body.filter(one, one.reason == input.reason)) == 1"
       absent: "status == 200 && type(body) == list && size(body.filter(one, one.reason == input.reason)) == 0"
       result:
@@ -113,6 +121,7 @@ operations:
     path: "/products/{input.id}"
     body: {regular_price: "'%.2f'.format([dec(input.price)])", manage_stock: true, stock_quantity: input.stock}
     idempotency: natural
+    receives: woocommerce_product
     outcomes:
       - {when: "status == 200", is: ok, result: {id: body.id}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}
@@ -128,6 +137,7 @@ operations:
       order: "'asc'"
       per_page: "100"
       offset: "default(input.cursor.skip, 0)"
+    receives: [woocommerce_order]
     outcomes:
       - when: "status == 200"
         is: ok
@@ -153,3 +163,50 @@ subscribes:
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
     id: result.id
+
+# The objects that the system sends, with the members that we read.
+# An order's members are in the types of @woocommerce/data 7.0, but for its times and `rate_percent`. Those and the other objects are not checked.
+objects:
+  woocommerce_kinds: {customers: woocommerce_customer, orders: woocommerce_order, products: woocommerce_product}
+  woocommerce_address: {"first_name, last_name, company, address_1, address_2, city, state, postcode, country, email, phone": text}
+  woocommerce_meta: {key: text, value: any}
+  woocommerce_note: {id: number, note: text}
+  woocommerce_customer:
+    id: number
+    email, first_name, last_name, date_created_gmt, date_modified_gmt: text
+    billing: woocommerce_address
+  woocommerce_product:
+    id, parent_id, stock_quantity: number
+    name, sku, regular_price, date_modified_gmt: text
+    manage_stock: any
+    status: draft | pending | private | publish | trash | ...
+    type: simple | grouped | external | variable | ...
+    attributes: [{option: text}]
+    variations: [number]
+  woocommerce_order:
+    id, customer_id: number
+    number, currency, total, total_tax, customer_note, transaction_id: text
+    date_created, date_created_gmt, date_modified_gmt, date_paid, date_paid_gmt, date_completed, date_completed_gmt: text
+    prices_include_tax: bool
+    status: pending | processing | on-hold | completed | cancelled | refunded | failed | trash | ...
+    payment_method: cod | ...
+    billing, shipping: woocommerce_address
+    line_items, shipping_lines, fee_lines: [woocommerce_line]
+    tax_lines: [woocommerce_tax_line]
+    meta_data: [woocommerce_meta]
+    refunds: [{id: number}]
+  woocommerce_refund:
+    id, parent_id: number
+    amount, reason, date_created, date_created_gmt: text
+    line_items, shipping_lines, fee_lines: [woocommerce_line]
+    tax_lines: [woocommerce_tax_line]
+    meta_data: [woocommerce_meta]
+
+  # Goods, shipping or a fee.
+  woocommerce_line:
+    name, method_title, sku, subtotal, subtotal_tax, total, total_tax: text
+    quantity: number
+    method_id: local_pickup | legacy_local_pickup | pickup_location | ...
+    taxes: [{id: number, total: text}]
+    meta_data: [woocommerce_meta]
+  woocommerce_tax_line: {"rate_code, tax_total, shipping_tax_total": text, "rate_id, rate_percent": number, compound: bool}

@@ -43,6 +43,7 @@ breaker: {failures: 10, open_for: 1m}
 strict: true
 link: "https://go.xero.com/app/contacts/contact/{id}"
 response_max: 16777216                                # an invoice comes back with all its lines
+receives: xero_failure
 
 outcomes:
   - {when: "status in [400, 403, 404]", is: failed, detail: "default(body.Elements[0].ValidationErrors[0].Message, default(body.Message, body.Detail))"}
@@ -67,6 +68,7 @@ operations:
             ? [merge({'AddressType': 'POBOX'}, address.transformMap(field, member, default(input[member], '')))] : null
          }.transformMap(field, value, value != null, value)]))))
     idempotency: natural
+    receives: xero_answer
     outcomes:
       - {when: "status == 200", is: ok, result: {id: "body.Contacts[0].ContactID"}}
     batch:
@@ -87,6 +89,7 @@ operations:
     path: /api.xro/2.0/Contacts
     headers: {If-Modified-Since: input.cursor.since}
     query: {order: "'UpdatedDateUTC ASC'", page: "int(default(input.cursor.skip, 0) / 100) + 1", pageSize: "100"}
+    receives: xero_answer
     outcomes:
       - when: "status == 200"
         is: ok
@@ -117,6 +120,7 @@ operations:
             input.lines.map(line, {'Description': line.description, 'Quantity': line.quantity, 'UnitAmount': line.unit_price,
             'AccountCode': line.account})
     idempotency: natural
+    receives: xero_answer
     outcomes:
       - {when: "status == 200", is: ok, result: {id: "body.Invoices[0].InvoiceID", total: "body.Invoices[0].Total"}}
     expect:
@@ -131,6 +135,7 @@ operations:
   get_invoice:
     method: GET
     path: "/api.xro/2.0/Invoices/{input.id}"
+    receives: xero_answer
     outcomes:
       - when: "status == 200"
         is: ok
@@ -154,6 +159,7 @@ operations:
     idempotency: header
     key_kept: 6m
     uncertain: probe
+    receives: xero_answer
     outcomes:
       - {when: "status == 200", is: ok, result: {id: "body.Payments[0].PaymentID", amount: "body.Payments[0].Amount"}}
     expect:
@@ -164,6 +170,7 @@ operations:
       method: GET
       path: /api.xro/2.0/Payments
       query: {where: "'Invoice.InvoiceID==guid(\"' + input.invoice_id + '\")'"}
+      receives: xero_answer
       found: >-
         status == 200 && size(body.Payments.filter(one, one.Status != 'DELETED' && default(one.Reference, '') == input.reference
         && one.Amount == dec(input.amount) && date(parse_time(one.Date, 'odata')) == date(input.date))) == 1
@@ -189,3 +196,140 @@ subscribes:
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
     id: result.id
+
+# The objects that the system sends, with the members that we read.
+# They are those of Xero's library for Python (xero-python 15.2), which is generated from its OpenAPI description.
+objects:
+  xero_answer:
+    Accounts: [xero_account]
+    Allocations: [xero_allocation]
+    BankTransactions: [xero_bank_transaction]
+    BankTransfers: [xero_bank_transfer]
+    Contacts: [xero_contact]
+    CreditNotes: [xero_credit_note]
+    Invoices: [xero_invoice]
+    Items: [xero_item]
+    ManualJournals: [xero_manual_journal]
+    Organisations: [{BaseCurrency: text, CountryCode: text}]
+    Overpayments: [xero_overpayment]
+    Payments: [xero_payment]
+    Prepayments: [xero_prepayment]
+    Reports: [{Rows: [{Cells: [xero_report_cell], Rows: [{Cells: [xero_report_cell]}]}]}]
+    TaxRates: [xero_tax_rate]
+    pagination: {itemCount: number, page: number, pageCount: number}
+  xero_account:
+    AccountID, Code, CurrencyCode, Name: text
+    EnablePaymentsToAccount: bool
+    Class: ASSET | EQUITY | EXPENSE | LIABILITY | REVENUE
+    Status: ACTIVE | ARCHIVED | DELETED
+    SystemAccount: DEBTORS | ...
+    Type: >-
+      BANK | CURRENT | CURRLIAB | DEPRECIATN | DIRECTCOSTS | EQUITY | EXPENSE | FIXED | INVENTORY | LIABILITY | NONCURRENT | OTHERINCOME |
+      OVERHEADS | PREPAYMENT | REVENUE | SALES | TERMLIAB | PAYG
+  xero_allocation:
+    Amount: number
+    IsDeleted: bool
+    Invoice: xero_invoice
+    ValidationErrors: [xero_validation_error]
+  xero_bank_transaction:
+    BankTransactionID, CurrencyCode, Date, OverpaymentID, PrepaymentID, Reference: text
+    Total, TotalTax: number
+    BankAccount: xero_account
+    Contact: xero_contact
+    LineItems: [xero_line_item]
+    ValidationErrors: [xero_validation_error]
+    LineAmountTypes: Exclusive | Inclusive | NoTax
+    Status: AUTHORISED | DELETED | VOIDED
+    Type: RECEIVE | RECEIVE-OVERPAYMENT | RECEIVE-PREPAYMENT | SPEND | SPEND-OVERPAYMENT | SPEND-PREPAYMENT | RECEIVE-TRANSFER | SPEND-TRANSFER
+  xero_bank_transfer:
+    BankTransferID, Date, FromBankTransactionID, Reference: text
+    Amount: number
+    FromBankAccount, ToBankAccount: xero_account
+    ValidationErrors: [xero_validation_error]
+    Status: AUTHORISED | DELETED
+  xero_contact:
+    AccountsReceivableTaxType, ContactID, ContactNumber, EmailAddress, MergedToContactID, Name, TaxNumber: text
+    UpdatedDateUTC: text
+    IsCustomer, IsSupplier: bool
+    Addresses: [xero_address]
+    Phones: [xero_phone]
+    ValidationErrors: [xero_validation_error]
+    ContactStatus: ACTIVE | ARCHIVED | GDPRREQUEST
+    PaymentTerms: {Sales: {Day: number, Type: DAYSAFTERBILLDATE | DAYSAFTERBILLMONTH | OFCURRENTMONTH | OFFOLLOWINGMONTH}}
+  xero_credit_note:
+    CreditNoteID, CreditNoteNumber, CurrencyCode, Date, DueDate, Reference, Type: text
+    AppliedAmount, RemainingCredit, Total, TotalTax: number
+    Allocations: [xero_allocation]
+    Contact: xero_contact
+    LineItems: [xero_line_item]
+    Payments: [xero_payment]
+    ValidationErrors: [xero_validation_error]
+    LineAmountTypes: Exclusive | Inclusive | NoTax
+    Status: DRAFT | SUBMITTED | DELETED | AUTHORISED | PAID | VOIDED
+  xero_invoice:
+    CurrencyCode, Date, DueDate, InvoiceID, InvoiceNumber, Reference, UpdatedDateUTC: text
+    AmountDue, SubTotal, Total, TotalTax: number
+    Contact: xero_contact
+    CreditNotes: [xero_credit_note]
+    LineItems: [xero_line_item]
+    Payments: [xero_payment]
+    ValidationErrors: [xero_validation_error]
+    LineAmountTypes: Exclusive | Inclusive | NoTax
+    Status: DRAFT | SUBMITTED | DELETED | AUTHORISED | PAID | VOIDED
+    Type: ACCPAY | ACCPAYCREDIT | APOVERPAYMENT | APPREPAYMENT | ACCREC | ACCRECCREDIT | AROVERPAYMENT | ARPREPAYMENT
+  xero_item:
+    Code, ItemID, Name, UpdatedDateUTC: text
+    IsSold: bool
+    SalesDetails: {UnitPrice: number}
+    ValidationErrors: [xero_validation_error]
+  xero_manual_journal:
+    Date, ManualJournalID, Narration: text
+    JournalLines: [{AccountCode: text, Description: text, LineAmount: number, TaxAmount: number, TaxType: text}]
+    LineAmountTypes: Exclusive | Inclusive | NoTax
+    Status: DRAFT | POSTED | DELETED | VOIDED | ARCHIVED
+  xero_overpayment:
+    CurrencyCode, Date, OverpaymentID, Reference, Type: text
+    RemainingCredit, Total: number
+    Allocations: [xero_allocation]
+    Contact: xero_contact
+    LineItems: [xero_line_item]
+    LineAmountTypes: Exclusive | Inclusive | NoTax
+    Status: AUTHORISED | PAID | VOIDED
+  xero_payment:
+    CreditNoteNumber, Date, InvoiceNumber, PaymentID, Reference: text
+    Amount: number
+    Account: xero_account
+    CreditNote: xero_credit_note
+    Invoice: xero_invoice
+    Overpayment: xero_overpayment
+    Prepayment: xero_prepayment
+    ValidationErrors: [xero_validation_error]
+    PaymentType: >-
+      ACCRECPAYMENT | ACCPAYPAYMENT | ARCREDITPAYMENT | APCREDITPAYMENT | AROVERPAYMENTPAYMENT | ARPREPAYMENTPAYMENT | APPREPAYMENTPAYMENT |
+      APOVERPAYMENTPAYMENT
+    Status: AUTHORISED | DELETED
+  xero_prepayment:
+    CurrencyCode, Date, InvoiceNumber, PrepaymentID, Reference, Type: text
+    RemainingCredit, Total: number
+    Allocations: [xero_allocation]
+    Contact: xero_contact
+    LineItems: [xero_line_item]
+    LineAmountTypes: Exclusive | Inclusive | NoTax
+    Status: AUTHORISED | PAID | VOIDED
+  xero_report_cell: {Attributes: [{Value: text}], Value: Opening Balance | ...}
+  xero_tax_rate:
+    Name, TaxType: text
+    EffectiveRate: number
+    CanApplyToRevenue: bool
+    Status: ACTIVE | DELETED | ARCHIVED | PENDING
+  xero_validation_error: {Message: text}
+  xero_line_item:
+    AccountCode, Description, ItemCode, TaxType: text
+    LineAmount, TaxAmount: number
+  xero_address:
+    AddressLine1, AddressLine2, City, Country, PostalCode: text
+    AddressType: POBOX | STREET
+  xero_phone:
+    PhoneAreaCode, PhoneCountryCode, PhoneNumber: text
+    PhoneType: DEFAULT | DDI | MOBILE | FAX | OFFICE
+  xero_failure: {"Message, Detail": text, Elements: [{ValidationErrors: [xero_validation_error]}]}

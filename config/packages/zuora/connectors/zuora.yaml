@@ -25,6 +25,7 @@ retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 8388608
+receives: zuora_failure
 
 # Zuora refuses with 200 and `success: false`. The last two digits of a code are its class: 50 locked, 60 and 61 internal, 70 over a limit.
 outcomes:
@@ -38,6 +39,7 @@ operations:
     method: GET
     path: "/v1/{input.kind}/{input.id}"
     query: {charge-detail?: input.detail}
+    receives: zuora_kinds[input.kind]
     outcomes:
       - {when: "status == 200 && (has(body.id) || has(body.basicInfo))", is: ok, result: body}
 
@@ -45,6 +47,7 @@ operations:
     method: GET
     path: "/v1/{input.kind}/{input.id}/{input.parts}"
     query: {pageSize: "40"}
+    receives: zuora_parts
     outcomes:
       - {when: "status == 200 && (has(body.invoiceItems) || has(body.applicationParts) || has(body.items))", is: ok, result: body}
 
@@ -52,6 +55,7 @@ operations:
     method: GET
     path: /v1/credit-memos
     query: {referredInvoiceId: input.invoice, status: "'Posted'", pageSize: "40"}
+    receives: zuora_parts
     outcomes:
       - {when: "status == 200 && has(body.creditmemos)", is: ok, result: body}
 
@@ -59,4 +63,54 @@ operations:
     method: GET
     path: "/object-query/{input.kind}"
     query: {pageSize: "50", "filter[]?": input.filter, "sort[]": "'updateddate.ASC'", cursor?: input.cursor}
+    receives: {data: [zuora_listed], nextPage: text}
     result: {rows: body.data, next: "default(body.nextPage, null)"}
+
+# The objects that the system sends, with the members that we read.
+# They are named as our expressions read them, and are not checked against a description by the vendor.
+objects:
+  zuora_failure: {success: bool, message: text, reasons: [{code: any, message: text}]}
+  zuora_kinds:
+    accounts: zuora_account
+    payments: zuora_payment
+    subscriptions: zuora_subscription
+    invoices, credit-memos, debit-memos: zuora_document
+  zuora_listed: {"id, name, invoiceId, updatedDate": text, status: Draft | ...}
+  zuora_parts:
+    invoiceItems, items: [zuora_item]
+    creditmemos: [zuora_document]
+    applicationParts: [{paymentId: text, appliedAmount: number}]
+    nextPage: text
+  zuora_account:
+    basicInfo: {"id, name, crmId": text}
+    billToContact, soldToContact: {"address1, address2, city, state, zipCode, country, workEmail": text}
+    billingAndPayment: {currency: text}
+    taxInfo: {VATId: text}
+  zuora_subscription:
+    id, accountId, invoiceOwnerAccountId, currency: text
+    subscriptionStartDate, subscriptionEndDate, termStartDate: date
+    status: Active | Cancelled | Expired | ...
+    ratePlans: [{productSku: text, ratePlanCharges: [zuora_charge]}]
+  zuora_charge:
+    number: text
+    chargedThroughDate: date
+    price, quantity: number
+    type: OneTime | Recurring | Usage
+    model: FlatFee | PerUnit | ...
+    listPriceBase: Per_Billing_Period | ...
+  zuora_payment: {"id, number": text, effectiveDate: date, status: Processed | ..., type: Electronic | External}
+
+  # An invoice, a credit memo or a debit memo.
+  zuora_document:
+    id, accountId, number, invoiceNumber, currency: text
+    invoiceDate, creditMemoDate, debitMemoDate: date
+    amount, refundAmount, adjustmentAmount, creditBalanceAdjustmentAmount: number
+    status: Draft | Posted | ...
+    reasonCode: Write-off | ...
+    revenueImpacting: Yes | No
+  zuora_item:
+    id, sourceItemId, chargeName, sku, skuName: text
+    serviceStartDate, serviceEndDate: date
+    chargeAmount, amountWithoutTax: number
+    processingType: Charge | Discount | ...
+    taxationItems: {data: [{"taxAmount, taxRate": number, taxRateType: Percentage | FlatFee}]}

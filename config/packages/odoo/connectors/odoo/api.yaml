@@ -12,6 +12,7 @@ operations:
     path: /json/2/{input.model}/search_read
     body: {domain: input.domain, fields: input.fields, order: "default(input.order, 'id')", limit?: input.limit, context?: odoo_company_context()}
     idempotency: read
+    receives: ["odoo_models[input.model]"]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 
@@ -21,6 +22,7 @@ operations:
     path: /json/2/{input.model}/{input.method}
     body: "merge(input.arguments, has(input.ids) ? {'ids': input.ids} : {})"
     idempotency: read
+    receives: odoo_methods[input.method]
     result: {answer: body}
 
   create:
@@ -28,6 +30,7 @@ operations:
     path: /json/2/{input.model}/create
     body: {vals_list: "[input.values]", context: odoo_context()}
     idempotency: none
+    receives: [number]
     result: {id: "body[0]"}
 
   # Creates a record, and returns its `fields`, and the `line_fields` of its `lines` (`web_save` in web/models/models.py).
@@ -39,6 +42,7 @@ operations:
       specification: "merge(odoo_specify(input.fields), has(input.lines) ? {input.lines: {'fields': odoo_specify(input.line_fields)}} : {})"
       context: odoo_context()
     idempotency: none
+    receives: ["odoo_models[input.model]"]
     result:
       id: "body[0].id"
       row: "odoo_to_row(body[0])"
@@ -50,6 +54,7 @@ operations:
     path: /json/2/{input.model}/create
     body: {vals_list: "[input.values]", context?: odoo_company_context()}
     idempotency: harmless
+    receives: [number]
     result: {id: "body[0]"}
 
   write:

@@ -15,6 +15,7 @@ operations:
         args: [~, ~, ~, input.model, "'search_read'", "[input.domain]",
                {fields: input.fields, order: "default(input.order, 'id')", limit?: input.limit, context?: odoo_company_context()}]
     idempotency: read
+    receives: {result: ["odoo_models[input.model]"]}
     result: {rows: body.result}
 
   # Calls a method that changes nothing.
@@ -29,6 +30,7 @@ operations:
         method: "'execute_kw'"
         args: [~, ~, ~, input.model, input.method, "has(input.ids) ? [input.ids] : []", input.arguments]
     idempotency: read
+    receives: {result: "odoo_methods[input.method]"}
     result: {answer: body.result}
 
   create:
@@ -42,6 +44,7 @@ operations:
         method: "'execute_kw'"
         args: [~, ~, ~, input.model, "'create'", "[[input.values]]", {context: odoo_context()}]
     idempotency: none
+    receives: {result: [number]}
     result: {id: "body.result[0]"}
 
   # Odoo 16 has no `web_save`, so the steps read a new record themselves.
@@ -56,6 +59,7 @@ operations:
         method: "'execute_kw'"
         args: [~, ~, ~, input.model, "'create'", "[[input.values]]", {context: odoo_context()}]
     idempotency: none
+    receives: {result: [number]}
     result: {id: "body.result[0]"}
 
   # Fills in a dialog, which does nothing until its button is pressed. Odoo deletes it later.
@@ -70,6 +74,7 @@ operations:
         method: "'execute_kw'"
         args: [~, ~, ~, input.model, "'create'", "[[input.values]]", {context?: odoo_company_context()}]
     idempotency: harmless
+    receives: {result: [number]}
     result: {id: "body.result[0]"}
 
   write:
@@ -83,6 +88,7 @@ operations:
         method: "'execute_kw'"
         args: [~, ~, ~, input.model, "'write'", "[input.ids, input.values]", {context: "merge(odoo_context(), default(input.context, {}))"}]
     idempotency: natural
+    receives: {result: any}
     result: {}
 
   # Presses a button. The answer may be a dialog instead of success, so the steps read the record afterwards.
@@ -97,4 +103,5 @@ operations:
         method: "'execute_kw'"
         args: [~, ~, ~, input.model, input.method, "[input.ids]", {context: odoo_context()}]
     idempotency: none
+    receives: {result: any}
     result: {}

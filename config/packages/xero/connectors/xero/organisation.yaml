@@ -6,4 +6,5 @@ operations:
   read_currency:
     method: GET
     path: /api.xro/2.0/Organisation
+    receives: xero_answer
     result: {currency: "body.Organisations[0].BaseCurrency", country?: "default(body.Organisations[0].CountryCode, null)"}

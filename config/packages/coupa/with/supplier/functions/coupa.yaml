@@ -2,7 +2,7 @@
 
 functions:
   coupa_to_supplier:
-    takes: {row: map}
+    takes: {row: coupa_supplier}
     returns: supplier_record
     let:
       own: "default(row['custom-fields'], {})"
@@ -24,7 +24,7 @@ functions:
         is: {name: Acme, status: blocked, valid_until: "2027-03-31"}
 
   coupa_to_line:
-    takes: {line: map, row: map}
+    takes: {line: map, row: coupa_invoice}
     returns: bill_line
     is:
       description: "coalesce(or_null(default(line.description, null)), row['invoice-number'])"
@@ -38,7 +38,7 @@ functions:
   # comes again. Coupa's "View and Manage Payments" says that orders can also be paid by virtual card. No source that we have read lists all
   # values, so only `erp` is payable. Case and separators are ignored, so that a channel's label counts like its code.
   coupa_channel:
-    takes: {row: map}
+    takes: {row: coupa_invoice}
     returns: text
     is: "regex.replace(string(default(row['payment-channel'], '')).lower(), '[ _-]', '')"
     examples:
@@ -46,7 +46,7 @@ functions:
       - {row: {payment-channel: null}, is: ""}
 
   coupa_doubt:
-    takes: {row: map}
+    takes: {row: coupa_invoice}
     returns?: text
     let:
       channel: coupa_channel(row)
@@ -58,7 +58,7 @@ functions:
       : channel == '' ? unnamed : 'Coupa has the payment channel "' + string(row['payment-channel']) + '", so the ERP may not be the one to pay it'
 
   coupa_to_bill:
-    takes: {row: map}
+    takes: {row: coupa_invoice}
     returns: bill_record
     is:
       supplier: string(row.supplier.id)

@@ -15,7 +15,7 @@ functions:
     is: "index_by(ids.transformList(i, id, {'batch': int(i / 100), 'id': id}), 'batch').transformList(batch, some, some.map(one, one.id))"
 
   hubspot_deal:
-    takes: {record: map, stages: {won: [text], lost: [text]}}
+    takes: {record: hubspot_object, stages: {won: [text], lost: [text]}}
     returns: hubspot_deal
     let:
       stage: "default(record.properties.dealstage, null)"

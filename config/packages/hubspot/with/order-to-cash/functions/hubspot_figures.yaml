@@ -17,7 +17,7 @@ functions:
       - {ids: ["1", "2", "3"], length: 2, is: [["1", "2"], ["3"]]}
 
   hubspot_was_won:
-    takes: {deal: map, won: [text]}
+    takes: {deal: hubspot_object, won: [text]}
     returns: bool
     is: "default(deal.properties.dealstage, '') in won || default(deal.propertiesWithHistory.dealstage, []).exists(one, one.value in won)"
 
@@ -29,7 +29,7 @@ functions:
 
   # A deal that is reopened stays a sale until it is lost. Without a history, its close date stands in.
   hubspot_stated_sale:
-    takes: {deal: map, company: map, stages: {won: [text], lost: [text]}, currency: text}
+    takes: {deal: hubspot_object, company: map, stages: {won: [text], lost: [text]}, currency: text}
     returns: stated_sale
     let:
       history: "default(deal.propertiesWithHistory.dealstage, [])"

@@ -235,7 +235,7 @@ functions:
       + netsuite_customers_of(netsuite_setting('subsidiary'), 'r.id')
 
   netsuite_candidate:
-    takes: {row: map}
+    takes: {row: netsuite_row}
     returns: ledger_customer
     is:
       id: row.id
@@ -254,7 +254,7 @@ functions:
       + " JOIN currency c ON c.id = t.currency WHERE t.type = 'CustInvc' AND t.posting = 'T' AND t.voided = 'F'" + netsuite_own_transactions()
 
   netsuite_invoice_match:
-    takes: {row: map}
+    takes: {row: netsuite_row}
     returns: invoice_match
     is:
       id: row.id

@@ -157,7 +157,7 @@ functions:
 
   # The members that entries, open items and stock moves share. A document also has the references of its sales order or return.
   netsuite_head:
-    takes: {row: map, chart: map}
+    takes: {row: netsuite_row, chart: map}
     returns: map
     let:
       own: "[netsuite_key_reference(default(row.externalid, '')), default(row.memo, ''), default(row.otherrefnum, '')]"
@@ -172,7 +172,7 @@ functions:
       references: "distinct(own + inherited).filter(text, text != '')"
 
   netsuite_party:
-    takes: {row: map}
+    takes: {row: netsuite_row}
     returns: map
     is:
       journal: row.type
@@ -180,7 +180,7 @@ functions:
 
   # A cash sale is a sale and its payment, and a cash refund a credit and its refund.
   netsuite_entries:
-    takes: {row: map, links: list, details: list, chart: map}
+    takes: {row: netsuite_row, links: [netsuite_row], details: [netsuite_row], chart: map}
     returns: list
     let:
       kind: "default({'CustInvc': 'invoice', 'CashSale': 'invoice', 'CustCred': 'credit_note', 'CashRfnd': 'credit_note'}[row.type], 'other')"
@@ -200,7 +200,7 @@ functions:
 
   # Revenue and tax, each split by the tax details if those add up to it. A detail's rate is taken as a fraction, as a published query takes it.
   netsuite_sale_lines:
-    takes: {row: map, details: list, chart: map}
+    takes: {row: netsuite_row, details: [netsuite_row], chart: map}
     returns: [ledger_line]
     let:
       taxes: >-
@@ -223,6 +223,6 @@ functions:
       : amounts.transformList(i, amount, amount != 0, {'account': account, 'amount': amount * sign, 'tax': taxes[i]})
 
   netsuite_stock_move:
-    takes: {row: map, chart: map}
+    takes: {row: netsuite_row, chart: map}
     returns: map
     is: "merge(netsuite_head(row, chart), {'id': row.id + '-' + row.item, 'sku': row.itemid, 'quantity': -netsuite_number(row.quantity)})"

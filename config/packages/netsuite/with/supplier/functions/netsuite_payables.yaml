@@ -40,7 +40,7 @@ functions:
 
   # Formats differ in which number they pay to, so one that is no part of the IBAN is a further account.
   netsuite_list_numbers:
-    takes: {details: map}
+    takes: {details: netsuite_row}
     returns: [text]
     let:
       parts: "['iban', 'bank_no', 'acct_no'].map(name, regex.replace(default(details[name], '').upper(), '[^A-Z0-9]', ''))"
@@ -50,12 +50,12 @@ functions:
       - {details: {iban: DE89370400440532013000, bank_no: "1", acct_no: "777"}, is: [DE89370400440532013000, "1777"]}
 
   netsuite_to_accounts:
-    takes: {details: list}
+    takes: {details: [netsuite_row]}
     returns: [vendor_account]
     is: "flatten(details.map(one, netsuite_list_numbers(one).map(number, {'account_number': number, 'active': one.isinactive == 'F'})))"
 
-  netsuite_to_item:
-    takes: {row: map, details: list}
+  netsuite_to_bill_item:
+    takes: {row: netsuite_row, details: [netsuite_row]}
     returns: vendor_item
     let:
       named: "netsuite_bank_fields().map(name, name in row, details.filter(one, one.id == row[name]))"
@@ -68,7 +68,7 @@ functions:
 
   # A bill is A open, B paid, C cancelled, D pending approval, E rejected, or F while its payment is in transit. `unapplied` is a credit's.
   netsuite_to_bill:
-    takes: {row: map, reference: text, unapplied?: number}
+    takes: {row: netsuite_row, reference: text, unapplied?: number}
     returns: booked_bill
     let:
       is_credit: "row.type == 'VendCred'"
@@ -89,7 +89,7 @@ functions:
 
   # The lines of an order for one item as one. `rows` are that item's lines in the order and in all that was created from it.
   netsuite_to_purchase_line:
-    takes: {rows: list, bill: number}
+    takes: {rows: [netsuite_row], bill: number}
     returns: purchase_line
     let:
       ordered: "rows.filter(row, row.type == 'PurchOrd')"
@@ -106,7 +106,7 @@ functions:
       billed_net: "netsuite_add_up(bills, 'foreignamount') - netsuite_add_up(credits, 'foreignamount')"
 
   netsuite_add_up:
-    takes: {rows: list, column: text}
+    takes: {rows: [netsuite_row], column: text}
     returns: number
     is: "sum(rows.map(row, abs(netsuite_number(default(row[column], 0)))))"
 

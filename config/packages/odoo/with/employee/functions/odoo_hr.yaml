@@ -2,7 +2,7 @@
 
 functions:
   odoo_report:
-    takes: {row: map, versions: list, managers: map, at: time}
+    takes: {row: odoo_hr_employee, versions: list, managers: map, at: time}
     returns: map
     let:
       manager: "row.parent_id == false ? null : or_null(default(managers[string(row.parent_id[0])][0].work_email, null))"
@@ -33,7 +33,7 @@ functions:
       : contracts.transformList(from, same, {'from': from, 'until': coalesce(or_null(last(same).contract_date_end), or_null(last(same).departure_date), null)})
 
   odoo_overlaps:
-    takes: {version: map, employment: employment}
+    takes: {version: odoo_hr_version, employment: employment}
     returns: bool
     is: >-
       version.contract_date_start != false && version.contract_date_start <= default(employment.until, '9999')
@@ -41,13 +41,13 @@ functions:
 
   # True for a contract that has not begun, and that HR no longer has.
   odoo_is_withdrawn:
-    takes: {version: map, employments: [employment], today: date}
+    takes: {version: odoo_hr_version, employments: [employment], today: date}
     returns: bool
     is: "version.contract_date_start != false && version.contract_date_start > today && !employments.exists(one, odoo_overlaps(version, one))"
 
   # The days from which terms must hold: their own, and those of later versions, whose change HR may have taken back.
   odoo_list_days:
-    takes: {versions: list, terms: [job_terms], employments: [employment], today: date}
+    takes: {versions: [odoo_hr_version], terms: [job_terms], employments: [employment], today: date}
     returns: [date]
     let:
       days: "size(employments) == 0 ? [] : terms.map(one, math.greatest(one.from, employments[0].from)) + versions.map(one, one.date_version > today, one.date_version)"

@@ -207,7 +207,7 @@ functions:
 
   # The rate of a set of taxes; null unless all of them are percentages, and for a tax that takes any amount.
   odoo_rate:
-    takes: {ids: [number], taxes: list}
+    takes: {ids: [number], taxes: [odoo_tax]}
     returns?: number
     let:
       own: "taxes.filter(tax, tax.id in ids)"
@@ -229,7 +229,7 @@ functions:
   # Stores a tax on its lines, so that Odoo does not compute it anew when a clerk reverses or cancels the document. Odoo 19 reads it in
   # `_import_base_line_extra_tax_data` (account_tax.py); earlier versions have no such field.
   odoo_pin_tax:
-    takes: {wanted: odoo_wanted_tax, rows: list}
+    takes: {wanted: odoo_wanted_tax, rows: [odoo_move_line]}
     returns: list
     let:
       lines: "rows.filter(row, size(wanted.taxes) == 1 && row.tax_ids == wanted.taxes && odoo_id(row.tax_line_id) == null)"
@@ -324,7 +324,7 @@ functions:
 
   # `row` is an invoice, or a credit note, which counts as a change of its invoice among `credited`.
   odoo_change:
-    takes: {row: map, credited?: map}
+    takes: {row: odoo_move, credited?: map}
     returns: map
     let:
       invoice: "row.move_type == 'out_invoice' ? row : credited[string(row.reversed_entry_id[0])][0]"
@@ -336,7 +336,7 @@ functions:
       paid: "row.move_type == 'out_invoice' && row.state == 'posted' && row.amount_residual == 0"
 
   odoo_match:
-    takes: {row: map}
+    takes: {row: odoo_move}
     returns: invoice_match
     is:
       id: string(row.id)
@@ -346,7 +346,7 @@ functions:
 
   # The moves of the transfers that wait for no other, each with the `part` that is to be validated, and what its step has `done` before.
   odoo_open_moves:
-    takes: {moves: list, returns: bool, wanted?: map}
+    takes: {moves: [odoo_stock_move], returns: bool, wanted?: map}
     returns: list
     let:
       waiting: "distinct(moves.map(move, move.state == 'waiting', move.picking_id[0]))"
@@ -372,7 +372,7 @@ functions:
 
   # What is left to return of each move to the customer, as far as it is needed for `wanted` of each product to be back.
   odoo_to_return:
-    takes: {moves: list, wanted?: map}
+    takes: {moves: [odoo_stock_move], wanted?: map}
     returns: list
     let:
       moved: odoo_names().moved
@@ -398,7 +398,7 @@ functions:
   # The commands that leave nothing to invoice of a sales order's `line`, of which documents have the quantities `billed`. There are none
   # if goods are left that no invoice has had. Goods that were taken off the order no longer count as invoiced, so that this outlasts a delivery.
   odoo_clear_offer:
-    takes: {line: map, billed: [number]}
+    takes: {line: odoo_sale_order_line, billed: [number]}
     returns: list
     let:
       lowered: "line.qty_invoiced > line.product_uom_qty ? [[1, line.id, {'qty_invoiced': line.product_uom_qty}]] : []"
@@ -408,7 +408,7 @@ functions:
       - {line: {id: 7, product_uom_qty: 3, qty_invoiced: 2, qty_to_invoice: 1}, billed: [2], is: []}
 
   odoo_shipment:
-    takes: {transfer: map, moves: list, skus: map}
+    takes: {transfer: odoo_stock_picking, moves: [odoo_stock_move], skus: map}
     returns: sent_shipment
     is:
       date: "date(odoo_to_time(transfer.date_done), company_zone())"

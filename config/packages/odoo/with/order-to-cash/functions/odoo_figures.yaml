@@ -49,7 +49,7 @@ functions:
   # account, until they are matched (`_seek_for_lines` in account_payment.py and account_bank_statement_line.py). Only their sum with the
   # journal's own account has each amount once. Journals may share all but their own account.
   odoo_money_accounts:
-    takes: {journals: list, methods: list, payments: list}
+    takes: {journals: [odoo_journal], methods: [odoo_payment_method_line], payments: [odoo_group]}
     returns: list
     let:
       banks: "journals.filter(row, row.type in ['bank', 'cash', 'credit'])"
@@ -74,7 +74,7 @@ functions:
       - {row: {journal_id: [5, Gift cards], account_id: [9, Liability]}, books: {accounts: {"9": gift_cards}, in_journal: {5/9: other}}, is: gift_cards}
 
   odoo_limits:
-    takes: {money: list, payments: list, taxes: list, has_kits: bool}
+    takes: {money: list, payments: [odoo_group], taxes: [odoo_tax], has_kits: bool}
     returns: [text]
     let:
       banked: "money.filter(one, one.use == 'bank' && !one.is_suspense).map(one, one.account)"
@@ -131,7 +131,7 @@ functions:
       line: {account: account, amount: "odoo_money(row.amount_currency, row.currency_id[1])", tax?: tax}
 
   odoo_matched_item:
-    takes: {row: map, books: map}
+    takes: {row: odoo_move_line, books: map}
     returns: map
     is:
       id: row.id

@@ -3,7 +3,7 @@
 functions:
   # A contact person stands for the company.
   odoo_candidate:
-    takes: {row: map, buyer: party}
+    takes: {row: odoo_partner, buyer: party}
     returns: ledger_customer
     is:
       id: string(row.id)
@@ -75,7 +75,7 @@ functions:
     is: "['state', 'amount', 'currency_id', 'payment_type', 'partner_id']"
 
   odoo_payment:
-    takes: {row: map, kind: text}
+    takes: {row: odoo_payment, kind: text}
     returns: ledger_booking
     is:
       id: string(row.id)
@@ -99,7 +99,7 @@ functions:
 
   # `rows` are the journal items of one entry, in pairs. One that has no value in the company's currency has booked nothing.
   odoo_payout:
-    takes: {rows: list}
+    takes: {rows: [odoo_move_line]}
     returns: ledger_booking
     let:
       amounts: "rows.map(row, odoo_money(row.balance != 0 || abs(row.amount_currency) < 1 ? row.amount_currency : 0, row.currency_id[1]))"

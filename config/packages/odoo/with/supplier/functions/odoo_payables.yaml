@@ -2,7 +2,7 @@
 
 functions:
   odoo_to_account:
-    takes: {row: map}
+    takes: {row: odoo_partner_bank}
     returns: vendor_account
     is: {account_number: "(row.acc_number.matches('^[A-Za-z]{2}') ? '' : default(or_null(row.clearing_number), '')) + row.acc_number", active: row.active}
 
@@ -27,7 +27,7 @@ functions:
 
   # `billed` are the posted lines of bills and credit notes for it.
   odoo_to_purchase_line:
-    takes: {line: map, products: map, billed: list}
+    takes: {line: odoo_purchase_order_line, products: map, billed: [odoo_move_line]}
     returns: purchase_line
     let:
       product: "line.product_id == false ? {} : products[string(line.product_id[0])][0]"
@@ -47,7 +47,7 @@ functions:
 
   # Of several lines of an order for one product, the first that is not billed in full.
   odoo_choose_line:
-    takes: {lines: list, products: map, sku: text}
+    takes: {lines: [odoo_purchase_order_line], products: map, sku: text}
     returns?: map
     let:
       same: "lines.filter(line, line.product_id != false && products[string(line.product_id[0])][0].default_code == sku)"

@@ -18,7 +18,7 @@ functions:
 
   # A quotation with all that it refers to.
   odoo_crm_deal:
-    takes: {deal: map, parts: map}
+    takes: {deal: odoo_crm_sale_order, parts: map}
     returns: map
     let:
       billed: "parts.contacts[string(deal.partner_invoice_id[0])][0]"
@@ -29,7 +29,7 @@ functions:
     is: "merge(deal, {'lines': lines, 'billed': billed, 'shipped': shipped, 'payer': parts.payers[string(billed.commercial_partner_id[0])][0]})"
 
   odoo_crm_address:
-    takes: {contact: map}
+    takes: {contact: odoo_crm_partner}
     returns?: address
     let:
       address:
@@ -126,7 +126,7 @@ functions:
       cancelled: "deal.state != 'sale'"
 
   odoo_crm_stated_sale:
-    takes: {deal: map}
+    takes: {deal: odoo_crm_sale_order}
     returns: stated_sale
     is:
       id: "system_name() + '-' + string(deal.id)"

@@ -88,7 +88,7 @@ functions:
 
   # QuickBooks shows the last five characters of a tax id.
   quickbooks_candidate:
-    takes: {row: map}
+    takes: {row: quickbooks_customer}
     returns: ledger_customer
     is:
       id: row.Id

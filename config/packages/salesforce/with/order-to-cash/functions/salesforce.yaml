@@ -48,7 +48,7 @@ functions:
 
   # A won opportunity without a history is passed on, so that a person sees it. One from before the go-live counts once it is lost.
   salesforce_is_booked:
-    takes: {opportunity: map}
+    takes: {opportunity: salesforce_row}
     returns: bool
     let:
       won_at: salesforce_first_win(opportunity)
@@ -66,7 +66,7 @@ functions:
     is: "or_null(name) == null ? null : default(lookup('salesforce_countries', name.trim().lower(), 'code'), name.trim().upper())"
 
   salesforce_address:
-    takes: {account: map, kind: text}
+    takes: {account: salesforce_row, kind: text}
     returns?: address
     let:
       street: "regex.extractAll(default(account[kind + 'Street'], ''), '[^\\\\r\\\\n]+')"
@@ -82,7 +82,7 @@ functions:
 
   # `UnitPrice` is before the line's discount, and `TotalPrice` after it (help article 000384983).
   salesforce_line:
-    takes: {line: map, currency: text}
+    takes: {line: salesforce_row, currency: text}
     returns: line
     let:
       net: "round(price(line.TotalPrice, currency))"

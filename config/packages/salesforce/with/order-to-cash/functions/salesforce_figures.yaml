@@ -24,7 +24,7 @@ functions:
   # One that is reopened stays a sale until it is lost. The history also has a row for each change of the amount or the close date, so a
   # stage was reached with the first of its rows. Without a history, the close date stands in.
   salesforce_stated_sale:
-    takes: {opportunity: map, won_stages: [text], organization: map}
+    takes: {opportunity: salesforce_row, won_stages: [text], organization: map}
     returns: stated_sale
     let:
       history: "default(opportunity.OpportunityHistories.records, [])"

@@ -15,7 +15,7 @@ functions:
 
   # A user that does not say otherwise can sign in.
   scim_account:
-    takes: {user: map}
+    takes: {user: scim_user}
     returns: directory_account
     let:
       emails: "default(user.emails, []).filter(one, has(one.value))"

@@ -69,7 +69,7 @@ functions:
 
   # True for an order that has begun to leave in parts before a provider took money for it.
   shopify_is_billed_in_parts:
-    takes: {order: map}
+    takes: {order: shopify_order}
     returns: bool
     let:
       times: "order.fulfillments.map(one, one.status == 'SUCCESS', timestamp(one.createdAt))"
@@ -78,14 +78,14 @@ functions:
       !one.manualPaymentGateway && shopify_moved_amount(one) > 0 && timestamp(one.processedAt) <= math.least(times))
 
   shopify_line_worth:
-    takes: {line: map, has_tax: bool}
+    takes: {line: shopify_line_item, has_tax: bool}
     returns: number
     is: >-
       dec(line.originalTotalSet.presentmentMoney.amount) - sum(line.discountAllocations.map(one, dec(one.allocatedAmountSet.presentmentMoney.amount)))
       + (has_tax ? 0 : sum(line.taxLines.map(tax, dec(tax.priceSet.presentmentMoney.amount))))
 
   shopify_stated_parts:
-    takes: {order: map}
+    takes: {order: shopify_order}
     returns: list
     let:
       goods: "order.lineItems.nodes.filter(line, default(line.sku, '').trim() != '' && !line.isGiftCard && line.quantity > 0)"
@@ -107,7 +107,7 @@ functions:
       - {ids: ["1", "2"], is: ["id:1 OR id:2"]}
 
   shopify_needs_agreements:
-    takes: {order: map}
+    takes: {order: shopify_order}
     returns: bool
     is: >-
       order.edited || size(order.refunds) > 0 || order.lineItems.nodes.exists(line, line.isGiftCard)
@@ -115,7 +115,7 @@ functions:
 
   # Of the agreement that placed the order, only the gift cards are read.
   shopify_has_all_money:
-    takes: {order: map, agreements: map}
+    takes: {order: shopify_order, agreements: shopify_sales_agreement_page}
     returns: bool
     is: >-
       !agreements.pageInfo.hasNextPage && agreements.nodes.all(one, one.reason == 'ORDER' || !one.sales.pageInfo.hasNextPage)
@@ -129,7 +129,7 @@ functions:
       && order.refunds.all(one, !one.refundLineItems.pageInfo.hasNextPage)
 
   shopify_has_all_figures:
-    takes: {order: map, agreements?: map}
+    takes: {order: shopify_order, agreements?: shopify_sales_agreement_page}
     returns: bool
     is: >-
       !order.lineItems.pageInfo.hasNextPage && shopify_has_all_goods(order) && (agreements == null ? !shopify_needs_agreements(order)
@@ -151,7 +151,7 @@ functions:
 
   # The id of the refund that an agreement belongs to, or else its own. A return's refund is known by its time: its link needs another scope.
   shopify_agreement_id:
-    takes: {agreement: map, refunds: list}
+    takes: {agreement: shopify_sales_agreement, refunds: [shopify_order_refund]}
     returns: text
     is: >-
       system_name() + '-' + coalesce(agreement.refund.legacyResourceId,
@@ -159,12 +159,12 @@ functions:
 
   # An agreement's sales, positive if they take something off the order. A tax has the sign of its sale.
   shopify_agreement_rows:
-    takes: {agreement: map, id: text}
+    takes: {agreement: shopify_sales_agreement, id: text}
     returns: list
     is: "agreement.sales.nodes.map(sale, shopify_agreement_row(sale, agreement, id))"
 
   shopify_agreement_row:
-    takes: {sale: map, agreement: map, id: text}
+    takes: {sale: shopify_agreed_sale, agreement: shopify_sales_agreement, id: text}
     returns: map
     let:
       amount: "-dec(sale.totalAmount.presentmentMoney.amount)"
@@ -227,7 +227,7 @@ functions:
 
   # The money that a transaction has brought; negative for a refund, and for change at the point of sale.
   shopify_moved_amount:
-    takes: {transaction: map}
+    takes: {transaction: shopify_order_transaction}
     returns: number
     is: >-
       transaction.status != 'SUCCESS' ? 0 : abs(dec(transaction.amountSet.presentmentMoney.amount))
@@ -235,7 +235,7 @@ functions:
 
   # `id` is the order's or the refund's. For a gateway that the table lacks, Shopify's own flag tells a bank from a provider.
   shopify_stated_transaction:
-    takes: {transaction: map, id: text}
+    takes: {transaction: shopify_order_transaction, id: text}
     returns: map
     let:
       gateway: "default(transaction.gateway, '').lower()"
@@ -312,7 +312,7 @@ functions:
       goods: "shopify_has_all_goods(order) ? flatten(sent + restocked) : null"
 
   shopify_order_limits:
-    takes: {order: map}
+    takes: {order: shopify_order}
     returns: [text]
     let:
       current: "money(order.currentTotalPriceSet.presentmentMoney.amount, order.presentmentCurrencyCode)"

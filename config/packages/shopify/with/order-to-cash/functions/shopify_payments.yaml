@@ -2,12 +2,12 @@
 
 functions:
   shopify_payout_amount:
-    takes: {payout: map}
+    takes: {payout: shopify_payments_payout}
     returns: money
     is: "money(abs(dec(payout.net.amount)) * (payout.transactionType == 'WITHDRAWAL' ? -1 : 1), payout.net.currencyCode)"
 
   shopify_payout_fees:
-    takes: {payout: map}
+    takes: {payout: shopify_payments_payout}
     returns: money
     let:
       names: "['chargesFee', 'refundsFee', 'adjustmentsFee', 'advanceFees', 'reservedFundsFee', 'retriedPayoutsFee']"
@@ -15,7 +15,7 @@ functions:
 
   # What is neither a charge, a refund nor a fee: reserves, advances, and adjustments, among which Shopify counts disputes.
   shopify_payout_rest:
-    takes: {payout: map}
+    takes: {payout: shopify_payments_payout}
     returns: money
     let:
       gross: "dec(payout.summary.chargesGross.amount) - abs(dec(payout.summary.refundsFeeGross.amount))"

@@ -42,7 +42,7 @@ functions:
 
   # An order from before the go-live counts once something has happened to it since.
   shopify_is_reported:
-    takes: {order: map}
+    takes: {order: shopify_order}
     returns: bool
     is: >-
       ([order.processedAt, order.cancelledAt] + (order.transactions + order.refunds).map(one, one.processedAt)
@@ -54,12 +54,12 @@ functions:
     is: {date: "date(time, timezone)", at: string(timestamp(time))}
 
   shopify_polled_amount:
-    takes: {bag?: map}
+    takes: {bag?: shopify_money_bag}
     returns: number
     is: "bag == null ? 0 : dec(bag.presentmentMoney.amount)"
 
   shopify_polled_address:
-    takes: {address?: map}
+    takes: {address?: shopify_mailing_address}
     returns?: address
     is: >-
       address == null ? null : {'name': coalesce(or_null(address.company), or_null(address.name), null), 'street': or_null(address.address1),
@@ -67,7 +67,7 @@ functions:
       'postal_code': or_null(address.zip), 'country': address.countryCodeV2}
 
   shopify_polled_item:
-    takes: {line: map, description: text, quantity: number, price: map}
+    takes: {line: map, description: text, quantity: number, price: shopify_money_bag}
     returns: shopify_item
     is:
       id: line.id
@@ -83,7 +83,7 @@ functions:
         'by_channel': tax.channelLiable == true})
 
   shopify_polled_items:
-    takes: {order: map, lines: list}
+    takes: {order: shopify_order, lines: [shopify_line_item]}
     returns: [shopify_item]
     let:
       goods: >-
@@ -97,7 +97,7 @@ functions:
     is: goods + duties + fees + shipping
 
   shopify_polled_refund:
-    takes: {refund: map, tax_included: bool, timezone: text}
+    takes: {refund: shopify_order_refund, tax_included: bool, timezone: text}
     returns: shopify_refund
     let:
       goods: >-
@@ -119,12 +119,12 @@ functions:
 
   # Cash that is handed back at the point of sale is a transaction of its own. A receipt has no fixed form, so it is searched for Stripe's id.
   shopify_polled_charges:
-    takes: {transactions: list, timezone: text}
+    takes: {transactions: [shopify_order_transaction], timezone: text}
     returns: [shopify_charge]
     is: "transactions.map(one, one.status == 'SUCCESS' && one.kind in ['SALE', 'CAPTURE', 'CHANGE'], shopify_polled_charge(one, timezone))"
 
   shopify_polled_charge:
-    takes: {transaction: map, timezone: text}
+    takes: {transaction: shopify_order_transaction, timezone: text}
     returns: shopify_charge
     is:
       gateway: "default(transaction.gateway, '')"
@@ -135,7 +135,7 @@ functions:
         regex.extractAll(string([transaction.paymentId, transaction.receiptJson]), '\\bpi_[A-Za-z0-9]+')
 
   shopify_polled_shipments:
-    takes: {fulfillments: list, timezone: text}
+    takes: {fulfillments: [shopify_fulfillment], timezone: text}
     returns?: [shipment]
     let:
       is_cut: "fulfillments.exists(one, default(one.fulfillmentLineItems.pageInfo.hasNextPage, true))"

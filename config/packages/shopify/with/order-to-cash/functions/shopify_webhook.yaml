@@ -4,7 +4,7 @@ functions:
   # A webhook lists no payments and does not explain edits. It is complete if the order is unpaid or wholly paid, in one way, and nothing was
   # taken off without a refund. It does not say when the order was paid, so one that may be paid on a later day is left to the poll.
   shopify_webhook_is_complete:
-    takes: {order: map}
+    takes: {order: shopify_webhook_order}
     returns: bool
     let:
       gateways: "distinct(default(order.payment_gateway_names, []))"
@@ -23,7 +23,7 @@ functions:
 
   # The poll asks a person about the others, once.
   shopify_webhook_is_enough:
-    takes: {order: map}
+    takes: {order: shopify_webhook_order}
     returns: bool
     is: "shopify_webhook_is_complete(order) && !shopify_has_channel_tax(shopify_webhook_items(order))"
 
@@ -39,7 +39,7 @@ functions:
     is: {date: "time.substring(0, 10)", at: string(timestamp(time))}
 
   shopify_webhook_address:
-    takes: {address?: map}
+    takes: {address?: shopify_webhook_address}
     returns?: address
     let:
       fields: "{'street': 'address1', 'street2': 'address2', 'city': 'city', 'region': 'province_code', 'postal_code': 'zip'}"
@@ -49,7 +49,7 @@ functions:
       : merge(fields.transformMap(ours, theirs, or_null(default(address[theirs], null))), {'name': name, 'country': default(address.country_code, null)})
 
   shopify_webhook_item:
-    takes: {line: map, description: text, quantity: number}
+    takes: {line: shopify_webhook_line, description: text, quantity: number}
     returns: shopify_item
     is:
       id: "default(line.id, 0)"
@@ -65,7 +65,7 @@ functions:
         'by_channel': default(tax.channel_liable, false)})
 
   shopify_webhook_items:
-    takes: {order: map}
+    takes: {order: shopify_webhook_order}
     returns: [shopify_item]
     let:
       goods: >-
@@ -78,7 +78,7 @@ functions:
     is: goods + duties + shipping
 
   shopify_webhook_refund:
-    takes: {refund: map, order: map}
+    takes: {refund: shopify_webhook_refund, order: shopify_webhook_order}
     returns: shopify_refund
     let:
       goods: >-
@@ -98,7 +98,7 @@ functions:
 
   # Times are in the shop's time zone, so they begin with its date. `received_at` stands in for those that are missing.
   shopify_webhook_sale:
-    takes: {order: map, received_at: text}
+    takes: {order: shopify_webhook_order, received_at: text}
     returns: shopify_sale
     let:
       placed_at: "coalesce(order.processed_at, order.created_at, received_at)"

@@ -19,12 +19,14 @@ intake: 256 MiB
 
 messages:
   orders/paid:
+    receives: shopify_webhook_order
     send:
       - event: order.reported
         to: {process: order, key: "system_name() + '-' + to_key(body.name)"}
         when: shopify_webhook_is_enough(body)
         map: shopify_report(shopify_webhook_sale(body, string(now)))
   orders/updated:
+    receives: shopify_webhook_order
     send:
       - event: order.reported
         to: {process: order, key: "system_name() + '-' + to_key(body.name)"}

@@ -9,7 +9,7 @@ functions:
     is: "[balances, moment]"
 
   stripe_payout_limit:
-    takes: {payout: map}
+    takes: {payout: stripe_balance_source}
     returns: text
     is: >-
       payout.reconciliation_status == 'in_progress' ? 'Stripe has not yet listed what payout ' + payout.id + ' consists of.'
@@ -45,7 +45,7 @@ functions:
   # What the customer paid or got back, in Stripe's units of the customer's currency. Null if the source has no amount that gives the line's
   # at its rate, as with a charge that is captured in several parts; the line then stays in the currency of the balance.
   stripe_original_units:
-    takes: {line: map}
+    takes: {line: stripe_balance_transaction}
     returns?: number
     let:
       amounts: "[default(line.source.amount_captured, 0), default(line.source.amount, 0)]"
@@ -53,7 +53,7 @@ functions:
     is: "size(fitting) == 0 ? null : math.sign(line.amount) * fitting[0]"
 
   stripe_stated_line:
-    takes: {line: map, payout?: text}
+    takes: {line: stripe_balance_transaction, payout?: text}
     returns: provider_line
     let:
       source: "type(line.source) == string ? {'id': line.source} : default(line.source, {})"

@@ -36,6 +36,7 @@ poll:
 
 messages:
   charge:
+    receives: {"id, type": text, created: number, data: {object: stripe_charge}}
     require:
       the status of the charge must be a known one: "body.data.object.status in ['pending', 'succeeded', 'failed']"
     send:
@@ -62,6 +63,7 @@ messages:
 
   # While it is `pending` or `requires_action`, the customer has nothing yet. One that has succeeded can still fail.
   refund:
+    receives: {"id, type": text, created: number, data: {object: stripe_refund}}
     require:
       the status of the refund must be a known one: "body.data.object.status in ['pending', 'requires_action', 'succeeded', 'failed', 'canceled']"
     send:
@@ -81,6 +83,7 @@ messages:
 
   # A dispute that is lost can be appealed, and won.
   dispute:
+    receives: {"id, type": text, created: number, data: {object: stripe_dispute}}
     require:
       the status of the dispute must be a known one: >-
         body.data.object.status in ['warning_needs_response', 'warning_under_review', 'warning_closed', 'needs_response', 'under_review',
@@ -99,6 +102,7 @@ messages:
 
   # One that is `pending`, `in_transit` or `canceled` has brought the bank nothing. One that is paid can still fail.
   payout:
+    receives: {"id, type": text, created: number, data: {object: stripe_payout}}
     require:
       the status of the payout must be a known one: "body.data.object.status in ['pending', 'in_transit', 'paid', 'failed', 'canceled']"
     send:

@@ -15,6 +15,7 @@ retry: {base: 1s, cap: 5m, within: 4h}
 breaker: {failures: 10, open_for: 30s}
 strict: true
 response_max: 8388608
+receives: {error: stripe_error}
 
 outcomes:
   - {when: "status in [400, 402, 403, 404]", is: failed, detail: body.error.message}
@@ -24,6 +25,7 @@ operations:
     method: GET
     path: "/v1/{input.kind}"
     query: {limit: "100", starting_after?: input.after, invoice?: input.invoice, "created[gte]?": input.created_from, "expand[0]?": input.expand}
+    receives: {data: ["stripe_kinds[input.kind]"], has_more: bool}
     result: {items: body.data, more: body.has_more}
 
   # An invoice or a credit note comes with its first lines only.
@@ -31,6 +33,7 @@ operations:
     method: GET
     path: "/v1/{input.kind}/{input.id}/lines"
     query: {limit: "100"}
+    receives: {data: ["stripe_lines[input.kind]"], has_more: bool}
     result: {items: body.data}
 
   # Stripe cannot list invoices by their last change. Any invoice since the go-live may have revenue that is still deferred.

@@ -3,7 +3,7 @@
 functions:
   # Stripe makes a product for each one-off line, and nobody can give that metadata. Without a SKU, a line is booked like a fee.
   stripe_sku:
-    takes: {product: map}
+    takes: {product: stripe_product}
     returns?: text
     is: >-
       coalesce(or_null(default(product.metadata.sku, '')), lookup('stripe_products', product.id, 'sku'), lookup('stripe_products', product.name, 'sku'),
@@ -43,7 +43,7 @@ functions:
 
   # A line of a credit note has the product and the period of the line that it credits.
   stripe_to_credit:
-    takes: {note: map, lines: list, rates: map, skus: map}
+    takes: {note: map, lines: [stripe_invoice_line_item], rates: map, skus: map}
     returns: billed_credit
     let:
       by_id: >-
@@ -63,7 +63,7 @@ functions:
 
   # Stripe has both null and empty texts.
   stripe_to_party:
-    takes: {id: text, name?: text, email?: text, address?: map, tax_ids: list}
+    takes: {id: text, name?: text, email?: text, address?: stripe_address, tax_ids: list}
     returns: party
     let:
       place:
@@ -82,7 +82,7 @@ functions:
       address: "address == null ? null : place"
 
   stripe_to_payment:
-    takes: {payment: map}
+    takes: {payment: stripe_invoice_payment}
     returns: payment
     is:
       id: "coalesce(payment.payment.payment_intent, payment.payment.charge)"
@@ -101,7 +101,7 @@ functions:
 
   # For the tie-out, from Stripe's own totals alone. The balance counts as a gift card.
   stripe_state_sale:
-    takes: {invoice: map, notes: list}
+    takes: {invoice: stripe_invoice, notes: [stripe_credit_note]}
     returns: stated_sale
     let:
       at: "string(timestamp(default(invoice.effective_at, invoice.status_transitions.finalized_at)))"
@@ -130,13 +130,13 @@ functions:
     is: {id: id, at: string(timestamp(at)), amount: "stripe_money(units, currency)", via: "'provider'", provider: "'stripe'"}
 
   stripe_state_refunds:
-    takes: {note: map}
+    takes: {note: stripe_credit_note}
     returns: [stated_payment]
     is: "note.refunds.map(one, default(one.type, 'refund') == 'refund', stripe_state_payment(one.refund, note.created, -one.amount_refunded, note.currency))"
 
   # A negative invoice, or a credit note for the balance, is a credit of a sale of nothing.
   stripe_state_balance_note:
-    takes: {note: map, invoice: map}
+    takes: {note: map, invoice: stripe_invoice}
     returns: stated_sale
     let:
       at: "string(timestamp(coalesce(note.effective_at, note.status_transitions.finalized_at, note.created)))"
@@ -174,7 +174,7 @@ functions:
       until?: "first == null ? null : math.greatest(first, date(add_days(date(timestamp(line.period.end), zone), -1)))"
 
   stripe_state_credit:
-    takes: {note: map, invoice: map, lines: map, zone: text}
+    takes: {note: stripe_credit_note, invoice: stripe_invoice, lines: map, zone: text}
     returns: map
     is:
       id: "'billing-' + to_key(default(note.customer_balance_transaction, null) == null ? invoice.number : note.number)"
@@ -184,7 +184,7 @@ functions:
 
   # A void credits every line.
   stripe_state_periods:
-    takes: {invoice: map, notes: list, lines: map, request: figures_request, since: text}
+    takes: {invoice: stripe_invoice, notes: [stripe_credit_note], lines: map, request: figures_request, since: text}
     returns: [service_period]
     let:
       at: "string(timestamp(default(invoice.effective_at, invoice.status_transitions.finalized_at)))"

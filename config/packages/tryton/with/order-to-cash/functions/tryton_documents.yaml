@@ -23,7 +23,7 @@ functions:
     is: "name == party_name ? null : name"
 
   tryton_is_address:
-    takes: {row: map, address: address, party_name?: text}
+    takes: {row: tryton_party_address, address: address, party_name?: text}
     returns: bool
     let:
       wanted: tryton_address(address)
@@ -46,7 +46,7 @@ functions:
 
   # A tax may consist of others, which apply together or at different times.
   tryton_has_rate:
-    takes: {tax: map, percent: number}
+    takes: {tax: tryton_tax, percent: number}
     returns: bool
     let:
       rates: "([tax] + tax.childs).filter(one, one.rate != null).map(one, tryton_number(one.rate) * 100)"
@@ -140,7 +140,7 @@ functions:
 
   # A negative line without a product is a discount on the goods, or goods that are set off. It belongs on their account, if they have one.
   tryton_discount_writes:
-    takes: {lines: list}
+    takes: {lines: [tryton_invoice_line]}
     returns: list
     let:
       accounts: "distinct(lines.map(line, line.product != null, line.account))"
@@ -148,7 +148,7 @@ functions:
     is: "size(ids) == 0 ? [] : [['write', ids, {'account': accounts[0]}]]"
 
   tryton_invoice:
-    takes: {row: map, credit_notes: list}
+    takes: {row: map, credit_notes: [tryton_invoice]}
     returns: invoice
     let:
       currency: row.currency.code
@@ -170,7 +170,7 @@ functions:
         'tax': tryton_money(sum(group.rows.map(one, tryton_number(one.amount))), currency)})
 
   tryton_written_off:
-    takes: {row: map, invoice: invoice}
+    takes: {row: tryton_invoice, invoice: invoice}
     returns: money
     let:
       lines: "index_by(row.payment_lines + row.reconciliation_lines, 'id').transformList(id, same, same[0])"
@@ -192,7 +192,7 @@ functions:
       open: "tryton_money(row.amount_to_pay, row.currency.code)"
 
   tryton_change:
-    takes: {invoice: map, changed: map}
+    takes: {invoice: tryton_invoice, changed: tryton_invoice}
     returns: map
     is:
       id: string(invoice.id)
@@ -211,7 +211,7 @@ functions:
 
   # The lines that credit `net` of a group, shared among its revenue accounts.
   tryton_credit_lines:
-    takes: {net: money, group: tryton_group, invoice: map, reason: text}
+    takes: {net: money, group: tryton_group, invoice: tryton_invoice, reason: text}
     returns: list
     let:
       accounts: "index_by(group.lines, 'account').transformList(account, lines, lines)"
@@ -225,7 +225,7 @@ functions:
 
   # The same, with lines of their own for the goods that the group has.
   tryton_credit_part:
-    takes: {part: part, group: tryton_group, invoice: map, reason: text, goods: [credited_goods]}
+    takes: {part: part, group: tryton_group, invoice: tryton_invoice, reason: text, goods: [credited_goods]}
     returns: list
     let:
       sold: "index_by(group.lines.map(line, default(line.product.code, null) != null, merge(line, {'sku': line.product.code})), 'sku')"
@@ -241,7 +241,7 @@ functions:
 
   # Credits a `piece`, which is a quantity and a price, of an invoice's `line`, with the tax rates of the invoice's day.
   tryton_credit_line:
-    takes: {piece: list, line: map, group: tryton_group, invoice: map}
+    takes: {piece: list, line: map, group: tryton_group, invoice: tryton_invoice}
     returns: map
     is:
       description: line.description

@@ -3,7 +3,7 @@
 functions:
   # The kind of each account that the tie-out compares, by its id. The accounts for exchange differences are no revenue.
   tryton_account_kinds:
-    takes: {accounts: list, taxes: list, named: map, settings: map}
+    takes: {accounts: [tryton_account], taxes: [tryton_tax], named: map, settings: tryton_account_configuration}
     returns: map
     let:
       exchange: "[settings.currency_exchange_credit_account, settings.currency_exchange_debit_account]"
@@ -44,7 +44,7 @@ functions:
 
   # A move between revenue and deferred revenue is a deferral instead.
   tryton_is_entry:
-    takes: {move: map, chart: map}
+    takes: {move: tryton_move, chart: map}
     returns: bool
     let:
       kinds: "move.lines.map(line, string(line.account) in chart.kinds, chart.kinds[string(line.account)])"
@@ -87,7 +87,7 @@ functions:
 
   # Each revenue account with its `categories`.
   tryton_revenue_rules:
-    takes: {categories: list}
+    takes: {categories: [tryton_product_category]}
     returns: list
     let:
       by_id: "index_by(categories, 'id')"
@@ -106,7 +106,7 @@ functions:
   # Nothing says which account was right for a line that is older than the last edit of its product or category. A credit has the
   # account of its origin, or one of our table.
   tryton_misplaced:
-    takes: {line: map, chart: map}
+    takes: {line: tryton_invoice_line, chart: map}
     returns: list
     let:
       invoice: "merge(line['invoice.'], {'cancel_move': line['invoice.']['cancel_move.']})"
@@ -120,7 +120,7 @@ functions:
 
   # A move that cancels another has that one as its origin (Move.cancel).
   tryton_entry:
-    takes: {move: map, invoice?: map, strays: list, chart: map}
+    takes: {move: tryton_move, invoice?: map, strays: list, chart: map}
     returns: ledger_entry
     let:
       lines: "move.lines.map(line, tryton_entry_line(line, chart))"
@@ -147,7 +147,7 @@ functions:
       lines: lines
 
   tryton_entry_line:
-    takes: {line: map, chart: map}
+    takes: {line: tryton_move_line, chart: map}
     returns: map
     is:
       account: "default(chart.kinds[string(line.account)], 'other')"
@@ -157,7 +157,7 @@ functions:
       group: line.reconciliation
 
   tryton_stock_move:
-    takes: {move: map, shipment: map}
+    takes: {move: tryton_stock_move, shipment: map}
     returns: stock_move
     is:
       id: string(move.id)

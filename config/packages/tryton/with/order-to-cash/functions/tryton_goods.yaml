@@ -10,7 +10,7 @@ functions:
 
   # A move for goods that are not shipped, which the sale does not ignore yet.
   tryton_is_loose:
-    takes: {move: map}
+    takes: {move: tryton_stock_move}
     returns: bool
     is: "(move.shipment == null || move.state == 'cancelled') && default(move.sale_exception_state, '') == ''"
 
@@ -36,7 +36,7 @@ functions:
 
   # The quantities by SKU that are still to leave until `goods` have. A service has no moves.
   tryton_due_goods:
-    takes: {moves: list, goods: list}
+    takes: {moves: [tryton_stock_move], goods: list}
     returns: map
     let:
       by_sku: "index_by(moves.map(move, move.product.code != null, merge(move, {'sku': move.product.code})), 'sku')"
@@ -45,7 +45,7 @@ functions:
 
   # What each move of a shipment `keeps`, so that it has just the `due` quantities.
   tryton_move_parts:
-    takes: {moves: list, due: map}
+    takes: {moves: [tryton_stock_move], due: map}
     returns: list
     is: >-
       flatten(index_by(moves.map(move, merge(move, {'sku': default(move.product.code, '')})), 'sku').transformList(sku, same,
@@ -58,7 +58,7 @@ functions:
          origin: move.origin, from_location: move.from_location, to_location: move.to_location.id}
 
   tryton_sent_moves:
-    takes: {sale: map}
+    takes: {sale: tryton_sale}
     returns: list
     is: >-
       flatten(sale.line_lines.map(line, line.moves))
@@ -66,7 +66,7 @@ functions:
 
   # The new moves by which `wanted` of one product has come back in all. `return_goods` gives them their `to_location`.
   tryton_returns:
-    takes: {sent: list, back: list, wanted: number}
+    takes: {sent: list, back: [tryton_stock_move], wanted: number}
     returns: list
     let:
       returned: "sent.map(move, sum(back.map(one, one.origin == 'stock.move,' + string(move.id), one.quantity)))"
@@ -89,7 +89,7 @@ functions:
     is: "tryton_to_time(default(row.write_date, row.create_date))"
 
   tryton_shipment:
-    takes: {shipment: map, moves: list}
+    takes: {shipment: tryton_stock_shipment_out, moves: [tryton_stock_move]}
     returns: sent_shipment
     let:
       own: "moves.filter(move, move.state == 'done' && move.shipment == 'stock.shipment.out,' + string(shipment.id) && move.product.code != null)"
@@ -100,7 +100,7 @@ functions:
 
   # The sale's line for a line of an invoice: the first with its product or, without one, its text.
   tryton_origin:
-    takes: {values: map, sold: list}
+    takes: {values: map, sold: [tryton_sale_line]}
     returns?: text
     let:
       same: "sold.filter(line, line.product == default(values.product, null) && (line.product != null || line.description == values.description))"

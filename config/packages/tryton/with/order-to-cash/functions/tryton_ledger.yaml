@@ -3,7 +3,7 @@
 functions:
   # A party with inactive identifiers or email addresses, such as those that a merge leaves, is listed twice: with all of them it counts as archived.
   tryton_candidates:
-    takes: {party: map, searched: [text]}
+    takes: {party: tryton_party, searched: [text]}
     returns: [ledger_customer]
     is: >-
       ((party.identifiers + party.contact_mechanisms).all(one, tryton_is_set(one.active)) ? [false] : [false, true])
@@ -11,7 +11,7 @@ functions:
 
   # `save_customer` gives no type to its reference, nor to a tax id from outside the EU.
   tryton_candidate:
-    takes: {party: map, searched: [text], with_inactive: bool}
+    takes: {party: tryton_party, searched: [text], with_inactive: bool}
     returns: ledger_customer
     let:
       identifiers: "party.identifiers.filter(one, with_inactive || tryton_is_set(one.active))"
@@ -73,7 +73,7 @@ functions:
     is: "merge(tryton_invoice_booking(row, wanted, null), is_invoice ? {'invoice': merge(tryton_invoice(row, []), {'hint': {'balance': tryton_balance(row)}})} : {})"
 
   tryton_sale_booking:
-    takes: {row: map}
+    takes: {row: tryton_sale}
     returns: ledger_booking
     is:
       id: string(row.id)

@@ -9,7 +9,7 @@ functions:
 
   # The document of which `line` is a share. Without a reference it is the first with its amount that is not booked before its day.
   tryton_find_whole:
-    takes: {line: deferred_line, documents: list}
+    takes: {line: deferred_line, documents: [tryton_invoice]}
     returns?: map
     let:
       fitting: >-

@@ -31,7 +31,7 @@ functions:
 
   # The lines that were grouped into these, as far as they are on the same side (`delegate_to` in account/move.py).
   tryton_list_grouped:
-    takes: {lines: list}
+    takes: {lines: [tryton_move_line]}
     returns: list
     is: >-
       flatten(lines.map(line, flatten(default(line.reconciliations_delegated, []).map(one, one.lines))
@@ -39,7 +39,7 @@ functions:
 
   # The bills of a line, through up to three groupings. What is left after a credit note is a line of a move that names its bill.
   tryton_bills_of:
-    takes: {line: map}
+    takes: {line: tryton_move_line}
     returns: [text]
     let:
       once: "tryton_list_grouped([line])"
@@ -50,14 +50,14 @@ functions:
   # A bill's own means of payment, and an account that is entered in a payment, come before the party's accounts
   # (`sepa_bank_account_number` in account_payment_sepa/payment.py).
   tryton_list_own_accounts:
-    takes: {line: map, means: list}
+    takes: {line: tryton_move_line, means: list}
     returns: [text]
     is: >-
       line.payments.map(one, !(one.state in ['processing', 'succeeded', 'failed']) && one.sepa_payable_bank_account_number != null, one.sepa_payable_bank_account_number.number)
       + flatten(means.map(mean, string(mean.invoice) in tryton_bills_of(line), mean.instrument.numbers.map(one, one.number)))
 
   tryton_to_bill:
-    takes: {row: map, reference: text, today: date}
+    takes: {row: tryton_invoice, reference: text, today: date}
     returns: booked_bill
     is:
       id: string(row.id)

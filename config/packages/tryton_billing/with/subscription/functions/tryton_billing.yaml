@@ -15,7 +15,7 @@ functions:
 
   # A consumption has the first day of its period, which lasts until the next one (`generate_consumption` of sale_subscription).
   tryton_to_period:
-    takes: {consumed: list, next: list}
+    takes: {consumed: [tryton_billing_sale_subscription_line_consumption], next: [tryton_billing_sale_subscription_line_consumption]}
     returns: map
     let:
       line: "consumed[0].line"
@@ -25,7 +25,7 @@ functions:
       until: "size(next) > 0 ? date(add_days(tryton_to_date(next[0].date), -1)) : tryton_to_date(default(line.consumed_until, line.subscription.end_date))"
 
   tryton_to_party:
-    takes: {party: map, tax_id?: text, address?: map}
+    takes: {party: tryton_billing_party, tax_id?: text, address?: tryton_billing_party_address}
     returns: party
     let:
       streets: "default(address.street, '').split('\\n')"
@@ -45,7 +45,7 @@ functions:
 
   # Tryton states tax for the whole document, so the first line of each tax gets what rounding leaves. `sign` is -1 for a credit note.
   tryton_to_lines:
-    takes: {document: map, sign: number}
+    takes: {document: tryton_billing_invoice, sign: number}
     returns: [billed_line]
     let:
       currency: document.currency.code
@@ -63,7 +63,7 @@ functions:
 
   # A line of a credit note has the period of the line that it credits. `credited` has those lines by their `origin`.
   tryton_to_credit:
-    takes: {note: map, credited: map}
+    takes: {note: tryton_billing_invoice, credited: map}
     returns: billed_credit
     let:
       total: "-tryton_money(note.total_amount, note.currency.code)"
@@ -78,12 +78,12 @@ functions:
 
   # "Cancel" reverses the invoice's move. A credit "with refund" cancels the invoice too, but by the credit note's move.
   tryton_voided_at:
-    takes: {invoice: map}
+    takes: {invoice: tryton_billing_invoice}
     returns?: text
     is: "default(invoice.cancel_move.origin, '').startsWith('account.move,') ? tryton_to_time(invoice.cancel_move.create_date) : null"
 
   tryton_find_obstacle:
-    takes: {invoice: map, notes: list}
+    takes: {invoice: tryton_billing_invoice, notes: [tryton_billing_invoice]}
     returns?: text
     let:
       lines: "flatten(([invoice] + notes).map(one, one.line_lines))"
@@ -99,7 +99,7 @@ functions:
       : !is_taxed_simply ? 'it has a tax that is not the only percentage of a line' : null
 
   tryton_to_invoice:
-    takes: {invoice: map, notes: list, periods: map}
+    takes: {invoice: tryton_billing_invoice, notes: [tryton_billing_invoice], periods: map}
     returns: billed_invoice
     let:
       spans: "invoice.line_lines.map(line, default(periods[string(line.id)][0], {}).transformMap(name, value, name != 'line', value))"
@@ -126,7 +126,7 @@ functions:
   # Tryton closes a subscription once its last period is consumed, which may be on that period's first day. A running one is a draft
   # while somebody edits it. The items are the lines that are in service today, or else on its first or last day.
   tryton_to_subscription:
-    takes: {row: map, today: date}
+    takes: {row: tryton_billing_sale_subscription, today: date}
     returns: subscription_facts
     let:
       payer: "default(row.invoice_party, row.party)"
@@ -148,7 +148,7 @@ functions:
       items: "lines.map(line, tryton_to_item(line, row.currency.code))"
 
   tryton_to_item:
-    takes: {line: map, currency: text}
+    takes: {line: tryton_billing_sale_subscription_line, currency: text}
     returns: map
     let:
       quantity: "default(line.quantity, 1)"
@@ -159,7 +159,7 @@ functions:
       price: "line.consumption_recurrence == null || line.unit_price == null ? null : price(tryton_number(line.unit_price), currency)"
 
   tryton_state_sale:
-    takes: {invoice: map, notes: list}
+    takes: {invoice: tryton_billing_invoice, notes: list}
     returns: stated_sale
     let:
       currency: invoice.currency.code
@@ -179,7 +179,7 @@ functions:
 
   # The days of an invoice line that has `consumed` these. `all` are the consumptions of its subscription's line, by date.
   tryton_state_span:
-    takes: {consumed: list, all: list}
+    takes: {consumed: [tryton_billing_sale_subscription_line_consumption], all: [tryton_billing_sale_subscription_line_consumption]}
     returns: map
     let:
       line: "consumed[0].line"
@@ -191,14 +191,14 @@ functions:
 
   # A credited line with a product is no bare amount, even if it has no origin.
   tryton_state_credited:
-    takes: {line: map, currency: text}
+    takes: {line: tryton_billing_invoice_line, currency: text}
     returns: map
     is:
       net: "-tryton_money(line.amount, currency)"
       line?: "default(line.origin, '').startsWith('account.invoice.line,') ? line.origin.split(',')[1] : line.product == null ? null : 'none'"
 
   tryton_state_periods:
-    takes: {invoice: map, notes: list, spans: map, request: figures_request, since: text}
+    takes: {invoice: tryton_billing_invoice, notes: list, spans: map, request: figures_request, since: text}
     returns: [service_period]
     let:
       currency: invoice.currency.code

@@ -17,12 +17,12 @@ functions:
     is: {__class__: "'date'", year: "int(day.substring(0, 4))", month: "int(day.substring(5, 7))", day: "int(day.substring(8, 10))"}
 
   tryton_to_date:
-    takes: {value?: map}
+    takes: {value?: tryton_billing_time}
     returns?: date
     is: "value == null ? null : [pad(string(value.year), 4, '0'), pad(string(value.month), 2, '0'), pad(string(value.day), 2, '0')].join('-')"
 
   tryton_to_time:
-    takes: {value: map}
+    takes: {value: tryton_billing_time}
     returns: text
     is: >-
       tryton_to_date(value) + 'T' + [value.hour, value.minute, value.second].map(part, pad(string(part), 2, '0')).join(':')

@@ -140,7 +140,7 @@ functions:
   # Raises `orderPlacedQuantity` by what was added later. The modifications cannot say that: `addItems` for a line that exists records
   # the added quantity less the old one (`modifyOrder` in @vendure/core). Its history has the ids as the database does, perhaps as numbers.
   vendure_with_history:
-    takes: {order: map}
+    takes: {order: vendure_order}
     returns: map
     let:
       gone: "flatten(default(order.history.items, []).map(entry, entry.data.lines))"
@@ -319,7 +319,7 @@ functions:
     is: "items.map(item, merge(item, {'rate': vendure_shipping_rate(item, order.taxSummary.map(row, row.taxRate))}))"
 
   vendure_shipping_item:
-    takes: {line: map}
+    takes: {line: vendure_shipping_line}
     returns: map
     let:
       undone: "line.discounts.filter(discount, discount.adjustmentSource == 'CANCEL_ORDER')"

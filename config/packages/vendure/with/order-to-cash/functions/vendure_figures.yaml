@@ -2,13 +2,13 @@
 
 functions:
   vendure_stated_money:
-    takes: {amount: number, order: map}
+    takes: {amount: number, order: vendure_order}
     returns: money
     is: "from_minor(amount, order.currencyCode, int(lookup('vendure', 'decimals', 'value')))"
 
   # A payment, or a refund of it with a negative `amount`. Stripe's ids begin with `prefix`.
   vendure_stated_payment:
-    takes: {record: map, amount: number, prefix: text, method: text, order: map}
+    takes: {record: map, amount: number, prefix: text, method: text, order: vendure_order}
     returns: stated_payment
     let:
       is_of_stripe: "default(record.transactionId, '').startsWith(prefix)"
@@ -24,7 +24,7 @@ functions:
   # A cancellation lowers an order's totals. If the shop had money for it, or all is cancelled, it was sold for what its payments are made out for.
   # Null if the totals still say what was sold.
   vendure_total_before:
-    takes: {order: map, has_money: bool}
+    takes: {order: vendure_order, has_money: bool}
     returns?: number
     let:
       valid: "order.payments.map(one, one.state in ['Authorized', 'Settled'], one.amount)"
@@ -38,7 +38,7 @@ functions:
 
   # What each line has shipped, and what has been cancelled of that. A fulfilment's `updatedAt` moves on when it is delivered.
   vendure_stated_goods:
-    takes: {order: map}
+    takes: {order: vendure_order}
     returns: list
     let:
       parts: >-
@@ -52,7 +52,7 @@ functions:
       {'line': line, 'parts': own, 'sent': sum(own.map(part, part.quantity)), 'lowered_at': last([line.updatedAt] + default(cancelled[line.id], []).map(one, one.at))}))
 
   vendure_stated_parts:
-    takes: {order: map, lines: list, is_lowered: bool}
+    takes: {order: vendure_order, lines: list, is_lowered: bool}
     returns: list
     let:
       worth: "flatten(lines.map(one, one.parts.map(part, {'at': part.at, 'amount': part.quantity * one.line.proratedUnitPriceWithTax})))"
@@ -64,7 +64,7 @@ functions:
     is: "(worth + back + [{'at': first, 'amount': others}]).map(part, {'at': part.at, 'amount': vendure_stated_money(part.amount, order)})"
 
   vendure_stated_sale:
-    takes: {order: map}
+    takes: {order: vendure_order}
     returns: stated_sale
     let:
       settled: "order.payments.filter(one, one.state == 'Settled')"

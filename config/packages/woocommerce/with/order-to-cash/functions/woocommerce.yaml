@@ -3,12 +3,12 @@
 
 functions:
   woocommerce_stage:
-    takes: {order: map}
+    takes: {order: woocommerce_order}
     returns: text
     is: "default(lookup('woocommerce_statuses', order.status, 'stage'), 'unknown')"
 
   woocommerce_paid_to:
-    takes: {order: map}
+    takes: {order: woocommerce_order}
     returns: text
     let:
       method: "default(or_null(order.payment_method), 'other')"
@@ -17,7 +17,7 @@ functions:
       lookup('woocommerce_methods', regex.extractAll(method, '^(stripe|woocommerce_payments)_').join(''), 'paid_to'), 'unknown')
 
   woocommerce_meta:
-    takes: {order: map, name: text}
+    takes: {order: woocommerce_order, name: text}
     returns?: text
     is: "or_null(default(order.meta_data.filter(one, one.key == name)[0].value, null))"
 
@@ -27,7 +27,7 @@ functions:
     is: "index_by(default(holder.meta_data, []), 'key').transformMap(key, same, same[0].value)"
 
   woocommerce_raw_order:
-    takes: {order: map}
+    takes: {order: woocommerce_order}
     returns: woocommerce_raw_order
     is:
       number: order.number
@@ -42,7 +42,7 @@ functions:
 
   # A cart is no order, but one that was paid stays one. An order from before the go-live counts once something has happened to it since.
   woocommerce_is_reported:
-    takes: {order: map, refunds: list}
+    takes: {order: woocommerce_order, refunds: [woocommerce_refund]}
     returns: bool
     let:
       times: >-
@@ -66,7 +66,7 @@ functions:
     is: "text == '' ? 0 : dec(text)"
 
   woocommerce_address:
-    takes: {address: map}
+    takes: {address: woocommerce_address}
     returns?: address
     let:
       fields: "{'street': 'address_1', 'street2': 'address_2', 'city': 'city', 'region': 'state', 'postal_code': 'postcode', 'country': 'country'}"
@@ -76,7 +76,7 @@ functions:
 
   # The firm of an address, or else its person, as plain text.
   woocommerce_name:
-    takes: {address: map}
+    takes: {address: woocommerce_address}
     returns?: text
     is: "or_null(decode_entities(default(or_null(address.company), address.first_name + ' ' + address.last_name)))"
     examples:
@@ -93,7 +93,7 @@ functions:
 
   # The taxes of a line. One that is listed with nothing to pay does not apply, unless the line is free.
   woocommerce_taxes:
-    takes: {line: map, rates: map}
+    takes: {line: woocommerce_line, rates: map}
     returns: [woocommerce_tax]
     is: >-
       line.taxes.map(tax, tax.total != '' && (dec(tax.total) != 0 || woocommerce_number(line.total) == 0),
@@ -108,7 +108,7 @@ functions:
       && abs(sum(taxes.map(tax, tax.amount * 100 / tax.rate)) - net) <= sum(taxes.map(tax, cent * 100 / tax.rate))
 
   woocommerce_shares:
-    takes: {line: map, rates: map, cent: number}
+    takes: {line: woocommerce_line, rates: map, cent: number}
     returns: [{net: number, tax: number, rate: number}]
     let:
       net: woocommerce_number(line.total)
@@ -128,7 +128,7 @@ functions:
       woocommerce_shares(line, rates, cent).map(share, merge(share, woocommerce_item_head(line, share.net, share.tax)))))
 
   woocommerce_item_head:
-    takes: {line: map, net: number, tax: number}
+    takes: {line: woocommerce_line, net: number, tax: number}
     returns: map
     is:
       line: line
@@ -196,12 +196,12 @@ functions:
     is: "sum(parts.map(part, part.net + part.tax)) == amount ? parts : null"
 
   woocommerce_refunds:
-    takes: {refunds: list, by_bank: bool, rates: map, cent: number, currency: text}
+    takes: {refunds: [woocommerce_refund], by_bank: bool, rates: map, cent: number, currency: text}
     returns: [refund]
     is: "refunds.map(refund, dec(refund.amount) != 0, merge(woocommerce_refund(refund, rates, cent, currency), {'by_bank': by_bank}))"
 
   woocommerce_refund:
-    takes: {refund: map, rates: map, cent: number, currency: text}
+    takes: {refund: woocommerce_refund, rates: map, cent: number, currency: text}
     returns: refund
     let:
       own:
@@ -213,13 +213,13 @@ functions:
     is: "merge(woocommerce_moment(refund, 'date_created'), own)"
 
   woocommerce_refunded:
-    takes: {refund: map}
+    takes: {refund: woocommerce_refund}
     returns: list
     is: "refund.line_items.filter(line, line.quantity < 0 && or_null(default(line.sku, null)) != null)"
 
   # The order's line counts what its refunds have put back into stock, in `_restock_refunded_items` (wc_restock_refunded_items).
   woocommerce_fate:
-    takes: {order: map, refunds: list, refund: map, sku: text}
+    takes: {order: woocommerce_order, refunds: [woocommerce_refund], refund: woocommerce_refund, sku: text}
     returns: text
     let:
       refunded: "-sum(flatten(refunds.map(one, woocommerce_refunded(one))).map(line, line.sku == sku, line.quantity))"
@@ -227,7 +227,7 @@ functions:
     is: "order.date_completed == null || refund.date_created < order.date_completed ? 'unsent' : restocked >= refunded ? 'returned' : 'unknown'"
 
   woocommerce_withdrawals:
-    takes: {order: map, refunds: list}
+    takes: {order: woocommerce_order, refunds: [woocommerce_refund]}
     returns: [withdrawal]
     is: >-
       flatten(refunds.map(refund, woocommerce_refunded(refund).map(line, merge(woocommerce_moment(refund, 'date_created'),
@@ -235,7 +235,7 @@ functions:
 
   # What the lines have more than the total, beyond the rounding of each.
   woocommerce_gap:
-    takes: {order: map, items: [woocommerce_item], cent: number}
+    takes: {order: woocommerce_order, items: [woocommerce_item], cent: number}
     returns: number
     let:
       gap: "round((sum(items.map(one, one.net)) + dec(order.total_tax) - dec(order.total)) / cent, 0) * cent"
@@ -244,7 +244,7 @@ functions:
   # Stripe's plugin keeps the payment intent in `_stripe_intent_id`, and the charge in `transaction_id`
   # (github.com/woocommerce/woocommerce-gateway-stripe, class-wc-stripe-helper.php). It sets a paid order to `failed` when a dispute is lost.
   woocommerce_payments:
-    takes: {order: map, gap: number}
+    takes: {order: woocommerce_order, gap: number}
     returns: [payment]
     let:
       own_id: "system_name() + '-' + string(order.id)"
@@ -260,7 +260,7 @@ functions:
   # The one country whose rates an order has. A rate's code is its country, state, name and priority, without the empty ones
   # (WC_Tax::get_rate_code). So a rate for all countries begins with its name, which may look like a country.
   woocommerce_tax_country:
-    takes: {order: map}
+    takes: {order: woocommerce_order}
     returns?: text
     let:
       countries: "distinct(flatten(order.tax_lines.map(line, regex.extractAll(default(line.rate_code, ''), '^([A-Z]{2})-.+-[0-9]+$'))))"
@@ -272,14 +272,14 @@ functions:
 
   # The shop charges its own country's tax for these methods (`woocommerce_local_pickup_methods` in WC_Customer::get_taxable_address).
   woocommerce_is_picked_up:
-    takes: {order: map}
+    takes: {order: woocommerce_order}
     returns: bool
     is: "order.shipping_lines.exists(line, default(line.method_id, '') in ['local_pickup', 'legacy_local_pickup', 'pickup_location'])"
 
   # `cent` is the smallest amount of the shop, which may have fewer decimals than its currency.
   # An order that is refunded in full before it has left counts as cancelled.
   woocommerce_report:
-    takes: {order: map, refunds: list, shop_decimals: number}
+    takes: {order: woocommerce_order, refunds: [woocommerce_refund], shop_decimals: number}
     returns: order_report
     let:
       cent: "[1, 0.1, 0.01, 0.001, 0.0001][math.least(shop_decimals, decimals(order.currency))]"

@@ -26,7 +26,7 @@ functions:
 
   # An order that was paid stays a sale, even if a chargeback has set it to `failed`.
   woocommerce_is_stated:
-    takes: {order: map}
+    takes: {order: woocommerce_order}
     returns: bool
     is: >-
       (order.date_paid_gmt != null || order.status == 'trash' || default(lookup('woocommerce_statuses', order.status, 'stage'), '') != 'none')
@@ -34,7 +34,7 @@ functions:
 
   # Where the money of an order arrives; null if the table lacks its method.
   woocommerce_stated_route:
-    takes: {order: map}
+    takes: {order: woocommerce_order}
     returns?: text
     is: >-
       coalesce(lookup('woocommerce_methods', order.payment_method == '' ? 'other' : order.payment_method, 'paid_to'),
@@ -57,7 +57,7 @@ functions:
 
   # The lines of a refund are negative. If they do not explain its amount, the shop states no tax, and the order's rates are named instead.
   woocommerce_stated_credit:
-    takes: {refund: map, taxes: [stated_tax], places: number, currency: text}
+    takes: {refund: woocommerce_refund, taxes: [stated_tax], places: number, currency: text}
     returns: map
     let:
       lines: "refund.line_items + default(refund.shipping_lines, []) + default(refund.fee_lines, [])"
@@ -92,7 +92,7 @@ functions:
   # Before version 10.9, Stripe's plugin kept only the id of the latest refund, in the order. Completing an unpaid order
   # gives it a day of payment (WC_Order::maybe_set_date_paid), which says nothing about a transfer.
   woocommerce_stated_payments:
-    takes: {order: map, refunds: list}
+    takes: {order: woocommerce_order, refunds: [woocommerce_refund]}
     returns: [stated_payment]
     let:
       route: "default(woocommerce_stated_route(order), '')"
@@ -105,7 +105,7 @@ functions:
 
   # What was refunded before the order was completed has never left.
   woocommerce_stated_goods:
-    takes: {order: map, refunds: list, shipped_at: text}
+    takes: {order: woocommerce_order, refunds: [woocommerce_refund], shipped_at: text}
     returns: list
     let:
       refunded: >-
@@ -116,7 +116,7 @@ functions:
 
   # Plugins for gift cards and store credit lower the total and leave the lines. The shop may round each line, so a smaller gap is none.
   woocommerce_stated_sale:
-    takes: {order: map, refunds: list, shop_decimals: number}
+    takes: {order: woocommerce_order, refunds: [woocommerce_refund], shop_decimals: number}
     returns: stated_sale
     let:
       currency: order.currency

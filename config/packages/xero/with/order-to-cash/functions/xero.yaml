@@ -148,7 +148,7 @@ functions:
       parts: "groups.map(group, xero_part(groups[group], invoice))"
 
   xero_match:
-    takes: {invoice: map}
+    takes: {invoice: xero_invoice}
     returns: invoice_match
     is:
       id: invoice.InvoiceID
@@ -173,7 +173,7 @@ functions:
     is: "kind == 'invoice' ? 'ACCREC' : 'ACCRECCREDIT'"
 
   xero_customer:
-    takes: {row: map}
+    takes: {row: xero_contact}
     returns: ledger_customer
     is:
       id: row.ContactID
@@ -247,7 +247,7 @@ functions:
       LineItems: lines
 
   xero_line_details:
-    takes: {order: order, booked: list}
+    takes: {order: order, booked: [xero_line_item]}
     returns: list
     is: >-
       flatten(order.lines.transformList(i, line, [{'what': 'the amount of line ' + string(i + 1), 'sent': line.net.amount, 'booked': default(booked[i].LineAmount, 0)}]
@@ -279,7 +279,7 @@ functions:
           LineAmount: wanted.total.amount
 
   xero_invoice_change:
-    takes: {row: map}
+    takes: {row: xero_invoice}
     returns: map
     let:
       at: "parse_time(row.UpdatedDateUTC, 'odata')"

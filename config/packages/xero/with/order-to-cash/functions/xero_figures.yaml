@@ -42,7 +42,7 @@ functions:
 
   # `named` are the rows of tables/xero.csv that name an account. Other income, such as interest, is revenue only if sales go there.
   xero_account_use:
-    takes: {account: map, named: list}
+    takes: {account: xero_account, named: list}
     returns: text
     let:
       code: "default(account.Code, '')"
@@ -54,7 +54,7 @@ functions:
 
   # A tax type that serves all rates has none of its own.
   xero_ledger_tax:
-    takes: {rate: map, home: text}
+    takes: {rate: xero_tax_rate, home: text}
     returns: ledger_tax
     is:
       name: rate.Name
@@ -111,7 +111,7 @@ functions:
 
   # The receivable of a credit note, overpayment or prepayment.
   xero_credit_lines:
-    takes: {row: map, allocations: list}
+    takes: {row: map, allocations: [xero_allocation]}
     returns: [ledger_line]
     is: >-
       split_receivable(money(-row.Total, row.CurrencyCode),

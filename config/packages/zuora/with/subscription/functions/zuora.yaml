@@ -21,7 +21,7 @@ functions:
 
   # Each version of a subscription has an id of its own, so its number names it. A credit memo is a change of its invoice.
   zuora_to_change:
-    takes: {kind: text, row: map}
+    takes: {kind: text, row: zuora_listed}
     returns: map
     is:
       id: "row.id + '@' + row.updatedDate"
@@ -35,7 +35,7 @@ functions:
     is: "default(lookup('zuora_countries', default(contact.country, ''), 'code'), null)"
 
   zuora_to_party:
-    takes: {account: map}
+    takes: {account: zuora_account}
     returns: party
     let:
       contact: account.billToContact
@@ -55,7 +55,7 @@ functions:
 
   # An item of an invoice or a credit memo; `net` is without tax in either tax mode. A one-time charge is earned on its day.
   zuora_to_line:
-    takes: {item: map, net: any, currency: text}
+    takes: {item: zuora_item, net: any, currency: text}
     returns: billed_line
     let:
       taxes: "default(item.taxationItems.data, [])"
@@ -88,7 +88,7 @@ functions:
 
   # Why a person must book the invoice. `documents` are it and its credits, each with `lines` and `total`.
   zuora_find_obstacle:
-    takes: {invoice: map, account: map, items: list, memos: list, documents: list, is_cut: bool}
+    takes: {invoice: zuora_document, account: zuora_account, items: [zuora_item], memos: list, documents: list, is_cut: bool}
     returns?: text
     let:
       all: "items + flatten(memos.map(memo, memo.items))"
@@ -106,7 +106,7 @@ functions:
 
   # An external payment has not passed through Zuora, and comes with the bank's statement. One payment may pay several invoices.
   zuora_to_invoice:
-    takes: {invoice: map, account: map, items: list, payments: list, memos: list, is_cut: bool}
+    takes: {invoice: zuora_document, account: zuora_account, items: [zuora_item], payments: list, memos: list, is_cut: bool}
     returns: billed_invoice
     let:
       currency: invoice.currency
@@ -130,7 +130,7 @@ functions:
       obstacle: "zuora_find_obstacle(invoice, account, items, memos, [{'lines': lines, 'total': total}] + credits, is_cut)"
 
   zuora_to_memo:
-    takes: {kind: text, memo: map, account: map}
+    takes: {kind: text, memo: zuora_document, account: zuora_account}
     returns: billed_invoice
     let:
       is_credit: "kind == 'credit-memos'"
@@ -150,7 +150,7 @@ functions:
       obstacle: "is_credit ? 'it is a credit memo that was not made from an invoice' : 'it is a debit memo'"
 
   zuora_to_item:
-    takes: {plan: map, charge: map, currency: text}
+    takes: {plan: map, charge: zuora_charge, currency: text}
     returns: map
     let:
       quantity: "dec(default(charge.quantity, 1))"
@@ -163,7 +163,7 @@ functions:
 
   # `subscriptionEndDate` and `chargedThroughDate` are the first days after. A term that is not renewed yet does not end the service.
   zuora_to_subscription:
-    takes: {one: map, account: map, today: date}
+    takes: {one: zuora_subscription, account: zuora_account, today: date}
     returns: subscription_facts
     let:
       states: {Draft: "'pending'", Pending Activation: "'pending'", Pending Acceptance: "'pending'", Active: "'active'", Suspended: "'suspended'"}

@@ -8,6 +8,7 @@ operations:
     method: GET
     path: "/api/v2/companies/{avalara_company()}/transactions/{input.code}"
     query: {documentType: input.type, $include: "'Details'"}
+    receives: avalara_transaction
     outcomes:
       - {when: "status in [200, 201] && has(body.code)", is: ok, result: {document: body}}
       - {when: "status in [400, 404] && body.error.code == 'EntityNotFoundError'", is: ok, result: {document: "null"}}
@@ -19,6 +20,7 @@ operations:
     query: {$include: "'Details'"}
     body: {createTransactionModel: input.document}
     idempotency: natural
+    receives: avalara_transaction
     outcomes:
       - {when: "status in [200, 201] && has(body.code)", is: ok, result: {document: body}}
 
@@ -27,6 +29,7 @@ operations:
     path: "/api/v2/companies/{avalara_company()}/transactions/{input.code}/commit"
     query: {documentType: input.type}
     body: {commit: true}
+    receives: avalara_transaction
     result: {status: body.status}
 
   void_document:
@@ -34,6 +37,7 @@ operations:
     path: "/api/v2/companies/{avalara_company()}/transactions/{input.code}/void"
     query: {documentType: "'SalesInvoice'"}
     body: {code: "'DocVoided'"}
+    receives: avalara_transaction
     result: {status: body.status}
 
   refund_document:
@@ -46,6 +50,7 @@ operations:
       refundType: "input.percent == 100 ? 'Full' : 'Percentage'"
       refundPercentage?: "input.percent == 100 ? null : input.percent"
       referenceCode: input.code
+    receives: avalara_transaction
     outcomes:
       - {when: "status in [200, 201] && has(body.code)", is: ok, result: {document: body}}
 
@@ -53,4 +58,5 @@ operations:
     method: GET
     path: /api/v2/companies
     query: {$filter: "\"companyCode eq '\" + lookup('avalara', 'company', 'value').replace(\"'\", \"''\") + \"'\""}
+    receives: {value: [avalara_company]}
     result: {companies: body.value}

@@ -12,6 +12,7 @@ operations:
     method: GET
     path: "/{input.kind}"
     query: {$filter: "'id eq ' + input.id"}
+    receives: {value: ["business_central_kinds[input.kind]"], "@odata.nextLink": text}
     result: {row: "body.value == [] ? null : body.value[0]"}
 
   list_records:
@@ -20,6 +21,7 @@ operations:
     follow: cursor_after(input)
     headers: {Prefer: "'odata.maxpagesize=500'"}
     query: {$filter?: "cursor_since(input) == null ? null : 'lastModifiedDateTime ge ' + cursor_since(input)"}
+    receives: {value: ["business_central_kinds[input.kind]"], "@odata.nextLink": text}
     result: {rows: body.value, next: "default(body['@odata.nextLink'], null)"}
 
   # `unique` names the fields that find the record after a lost answer.
@@ -27,11 +29,13 @@ operations:
     method: POST
     path: "/{input.kind}"
     body: input.values
+    receives: business_central_kinds[input.kind]
     result: {id: body.id, row: body}
     probe:
       method: GET
       path: "/{input.kind}"
       query: {$filter: "input.unique.map(name, name + \" eq '\" + default(input.values[name], '').replace(\"'\", \"''\") + \"'\").join(' and ')"}
+      receives: {value: ["business_central_kinds[input.kind]"], "@odata.nextLink": text}
       found: "status == 200 && size(body.value) == 1"
       absent: "status == 200 && body.value == []"
       result: {id: "body.value[0].id", row: "body.value[0]"}
@@ -43,4 +47,5 @@ operations:
     headers: {If-Match: "default(input.revision, '*')"}
     body: input.values
     idempotency: natural
+    receives: business_central_kinds[input.kind]
     result: {id: body.id, row: body}

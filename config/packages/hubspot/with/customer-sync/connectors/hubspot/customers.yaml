@@ -74,11 +74,13 @@ operations:
     method: POST
     path: /crm/objects/2026-09/companies/merge
     body: {primaryObjectId: input.into, objectIdToMerge: input.id}
+    receives: hubspot_object
     result: {id: body.id}
 
   read_key_property:
     method: GET
     path: /crm/properties/2026-09/companies/syncline_key
+    receives: hubspot_property
     outcomes:
       - {when: "status == 404", is: ok, result: {is_unique: "false"}}
     result: {is_unique: body.hasUniqueValue}
@@ -87,6 +89,7 @@ operations:
     method: POST
     path: /crm/properties/2026-09/companies
     body: {name: "'syncline_key'", label: "'Syncline key'", groupName: "'companyinformation'", type: "'string'", fieldType: "'text'", hasUniqueValue: true}
+    receives: hubspot_property
     result: {name: body.name}
 
 subscribes:

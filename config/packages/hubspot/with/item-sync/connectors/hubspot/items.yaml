@@ -44,6 +44,7 @@ operations:
   read_currency:
     method: GET
     path: /account-info/2026-09/details
+    receives: hubspot_account
     result: {currency: body.companyCurrency}
 
 subscribes:

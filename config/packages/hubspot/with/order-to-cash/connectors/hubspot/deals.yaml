@@ -9,6 +9,7 @@ operations:
   get_account:
     method: GET
     path: /account-info/2026-09/details
+    receives: hubspot_account
     outcomes:
       - {when: "status == 200", is: ok, result: {currency: body.companyCurrency, timezone: body.timeZone}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}
@@ -16,6 +17,7 @@ operations:
   list_closed_stages:
     method: GET
     path: /crm/pipelines/2026-09/deals
+    receives: {results: [hubspot_pipeline]}
     outcomes:
       - when: "status == 200"
         is: ok
@@ -39,6 +41,7 @@ operations:
       properties: ["'hs_object_id'"]
       limit: 25
     idempotency: read
+    receives: hubspot_objects
     outcomes:
       - {when: "status == 200", is: ok, result: {ids: "body.results.map(one, one.id)", more: "body.total > size(body.results)"}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}
@@ -49,6 +52,7 @@ operations:
     path: "/crm/objects/2026-09/{input.type}/batch/read"
     body: {inputs: "input.ids.map(id, {'id': id})", properties: input.properties, propertiesWithHistory: "default(input.history, [])"}
     idempotency: read
+    receives: hubspot_objects
     outcomes:
       - {when: "status in [200, 207] && default(body.errors, []).all(one, one.category == 'OBJECT_NOT_FOUND')", is: ok, result: {records: body.results}}
       - {when: "status in [200, 207, 400, 403, 404]", is: failed, detail: "default(body.message, body.errors[0].message)"}
@@ -59,6 +63,7 @@ operations:
     path: "/crm/associations/2026-09/deals/{input.type}/batch/read"
     body: {inputs: input.deals}
     idempotency: read
+    receives: hubspot_associations
     outcomes:
       - when: "status in [200, 207] && default(body.errors, []).all(one, default(one.subCategory, '') == 'crm.associations.NO_ASSOCIATIONS_FOUND')"
         is: ok

@@ -23,6 +23,7 @@ operations:
       properties: ["'hs_object_id'"]
       limit: 200
     idempotency: read
+    receives: hubspot_objects
     outcomes:
       - {when: "status == 200", is: ok, result: {ids: "body.results.map(one, one.id)", more: "body.total > size(body.results)"}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}

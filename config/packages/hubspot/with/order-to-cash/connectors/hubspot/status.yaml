@@ -9,6 +9,7 @@ operations:
     path: "/crm/objects/2026-09/{input.type}/{input.id}"
     body: {properties: input.values}
     idempotency: natural
+    receives: hubspot_object
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {}}
       - {when: "status in [400, 403, 404]", is: failed, detail: body.message}

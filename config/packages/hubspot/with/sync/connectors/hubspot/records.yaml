@@ -13,6 +13,7 @@ operations:
     method: GET
     path: "/crm/objects/2026-09/{input.type}/{input.id}"
     query: {properties: "input.properties.join(',')"}
+    receives: hubspot_object
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {row: body}}
       - {when: "status == 404", is: ok, result: {row: "null"}}
@@ -40,6 +41,7 @@ operations:
       properties: input.properties
       limit: 200
     idempotency: read
+    receives: hubspot_objects
     result: {rows: body.results, next: "body.total > size(body.results) ? last(body.results).id : null"}
 
   # `unique` names one of the properties. A repeat finds the record by it.
@@ -48,6 +50,7 @@ operations:
     path: "/crm/objects/2026-09/{input.type}/batch/upsert"
     body: {inputs: [{id: "input.properties[input.unique]", idProperty: input.unique, properties: input.properties}]}
     idempotency: natural
+    receives: hubspot_objects
     outcomes:
       - {when: "status == 207", is: failed, detail: "body.errors[0].message"}
     result: {id: "body.results[0].id"}
@@ -66,6 +69,7 @@ operations:
     path: "/crm/objects/2026-09/{input.type}/{input.id}"
     body: {properties: input.properties}
     idempotency: natural
+    receives: hubspot_object
     result: {id: body.id}
     batch:
       size: 100

@@ -16,6 +16,7 @@ operations:
   read_customer:
     method: GET
     path: "/v2/customers/{input.id}"
+    receives: mollie_customer
     outcomes:
       - {when: "status == 410", is: ok, result: {record: "null"}}
     result: {record: mollie_to_customer(body)}
@@ -25,6 +26,7 @@ operations:
     path: /v2/customers
     follow: cursor_after(input)
     query: {limit: "250"}
+    receives: mollie_page
     result:
       records: "body._embedded.customers.map(row, mollie_to_customer(row))"
       next: "default(body._links.next.href, null)"
@@ -39,6 +41,7 @@ operations:
     idempotency: header
     key_kept: 1h
     uncertain: resend
+    receives: mollie_customer
     result: {id: body.id, record: mollie_to_customer(body)}
 
   change_customer:
@@ -47,6 +50,7 @@ operations:
     path: "/v2/customers/{input.id}"
     body: mollie_customer_values(input)
     idempotency: natural
+    receives: mollie_customer
     result: {id: body.id, record: mollie_to_customer(body)}
 
   remove_customer:
@@ -64,6 +68,7 @@ operations:
     method: GET
     path: "/v2/customers/{input.id}/mandates"
     query: {limit: "250"}
+    receives: mollie_page
     result: {count: "size(body._embedded.mandates.filter(one, one.status != 'invalid'))"}
 
   delete_customer:

@@ -16,6 +16,7 @@ operations:
     body:
       creditorBankAccount: {accountHolderName: input.holder, format: "'iban'", accountNumber: input.iban}
     idempotency: read
+    receives: mollie_verification
     outcomes:
       - when: "status == 200"
         is: ok

@@ -54,6 +54,7 @@ operations:
     method: GET
     path: "/services/rest/record/v1/customer/{input.id}"
     query: {expandSubResources: "true"}
+    receives: netsuite_record
     result: {is_person: body.isPerson, lines: "default(body.addressBook.items, [])"}
 
 subscribes:

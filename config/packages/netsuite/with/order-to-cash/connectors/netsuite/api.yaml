@@ -9,6 +9,7 @@ operations:
     method: GET
     path: "/services/rest/record/v1/{input.type}/eid:{input.key}"
     query: {fields: "'id'"}
+    receives: netsuite_record
     result: {id: body.id}
     outcomes:
       - {when: "status == 404 && default(body['o:errorDetails'][0]['o:errorCode'], '').startsWith('NONEXISTENT')", is: ok, result: {id: "null"}}

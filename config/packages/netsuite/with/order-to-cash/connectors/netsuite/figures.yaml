@@ -122,6 +122,7 @@ operations:
     headers: {Prefer: "'transient'"}
     body: {q: "netsuite_taxes_query('t.id = 0')"}
     idempotency: read
+    receives: netsuite_page
     outcomes:
       - {when: "status == 200 && has(body.items)", is: ok, result: {exist: true, address: "default(body.links[0].href, '')"}}
       - {when: "status == 400 && netsuite_error(body).contains('Invalid search query')", is: ok, result: {exist: false, address: "''"}}

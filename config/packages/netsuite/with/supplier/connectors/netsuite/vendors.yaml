@@ -137,7 +137,7 @@ operations:
     result:
       name: steps.vendor.row.name
       accounts: netsuite_to_accounts(steps.details)
-      items: "steps.bills.map(row, netsuite_to_item(row, steps.details))"
+      items: "steps.bills.map(row, netsuite_to_bill_item(row, steps.details))"
 
   # The old accounts go first, so that nothing is paid to them if the new one is refused.
   set_bank_account:

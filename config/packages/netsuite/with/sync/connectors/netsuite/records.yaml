@@ -17,6 +17,7 @@ operations:
           + format_time(timestamp(cursor_since(input)), '%Y-%m-%d %H:%M:%S') + "', 'YYYY-MM-DD HH24:MI:SS')")
         + ' ORDER BY r.id'
     idempotency: read
+    receives: netsuite_page
     result: {rows: body.items, next: "body.hasMore ? last(body.items).id : null"}
 
   # NetSuite accepts an external id only once.
@@ -29,6 +30,7 @@ operations:
       method: GET
       path: "/services/rest/record/v1/{input.type}/eid:{input.values.externalId}"
       query: {fields: "'id'"}
+      receives: netsuite_record
       found: "status == 200 && has(body.id)"
       absent: "status == 404 && default(body['o:errorDetails'][0]['o:errorCode'], '').startsWith('NONEXISTENT')"
       result: {id: body.id}

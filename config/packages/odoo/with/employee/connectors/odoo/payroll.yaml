@@ -108,4 +108,5 @@ operations:
     path: /json/2/hr.employee/create_version
     body: {ids: "[input.id]", values: input.values, context: odoo_context()}
     idempotency: natural
+    receives: [number]
     result: {id: "body[0]"}

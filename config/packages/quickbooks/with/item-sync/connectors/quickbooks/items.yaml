@@ -52,6 +52,7 @@ operations:
     query:
       query: "'select * from Account where FullyQualifiedName = ' + quickbooks_text(lookup('quickbooks_items', 'income_account', 'value'))"
       minorversion: "75"
+    receives: quickbooks_answer
     outcomes:
       - {when: "status == 200 && body.QueryResponse == {}", is: failed, detail: "'QuickBooks has no account with the name in tables/quickbooks_items.csv'"}
     result: {id: "body.QueryResponse.Account[0].Id"}
@@ -60,6 +61,7 @@ operations:
     method: GET
     path: /preferences
     query: {minorversion: "75"}
+    receives: quickbooks_answer
     result: {currency: body.Preferences.CurrencyPrefs.HomeCurrency.value}
 
 subscribes:

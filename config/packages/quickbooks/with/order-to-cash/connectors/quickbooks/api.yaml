@@ -14,6 +14,7 @@ operations:
         'select * from ' + input.kind + (has(input.where) ? ' where ' + input.where : '') + (has(input.order) ? ' orderby ' + input.order : '')
         + ' maxresults 1000'
       minorversion: "75"
+    receives: quickbooks_answer
     result: {rows: "input.kind in body.QueryResponse ? body.QueryResponse[input.kind] : []"}
 
   # Creates a record, or changes the one whose id it has. With `operation: delete`, deletes it.
@@ -27,12 +28,14 @@ operations:
     body: input.record
     idempotency: header
     key_kept: 1h                                      # a guess, as Intuit names no time; each step that writes looks for its record first
+    receives: quickbooks_answer
     result: {row: "body[input.kind]"}
 
   read_exchange_rate:
     method: GET
     path: /exchangerate
     query: {sourcecurrencycode: input.currency, asofdate: input.date, minorversion: "75"}
+    receives: quickbooks_answer
     result: {rate: body.ExchangeRate.Rate}
 
   find_marked:

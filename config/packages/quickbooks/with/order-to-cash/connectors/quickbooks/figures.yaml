@@ -145,6 +145,7 @@ operations:
     method: GET
     path: /reports/TrialBalance
     query: {start_date: input.day, end_date: input.day, accounting_method: "'Accrual'", minorversion: "75"}
+    receives: quickbooks_report
     result: {day: body.Header.EndPeriod, rows: "default(body.Rows.Row, [])"}
     expect:
       - that: "result.day == input.day && result.rows.all(row, !has(row.Rows))"

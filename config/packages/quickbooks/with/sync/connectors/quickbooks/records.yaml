@@ -13,6 +13,7 @@ operations:
         + (cursor_since(input) == null ? '' : ' and MetaData.LastUpdatedTime >= ' + quickbooks_text(cursor_since(input)))
         + ' orderby Id startposition ' + default(cursor_after(input), '1') + ' maxresults 500'
       minorversion: "75"
+    receives: quickbooks_answer
     result:
       rows: "input.kind in body.QueryResponse ? body.QueryResponse[input.kind] : []"
       next: "size(default(body.QueryResponse[input.kind], [])) < 500 ? null : string(int(default(cursor_after(input), '1')) + 500)"
@@ -23,11 +24,13 @@ operations:
     path: "/{input.kind.lower()}"
     query: {requestid: "sha256(key + string(input.record)).substring(0, 50)", minorversion: "75"}
     body: input.record
+    receives: quickbooks_answer
     result: {row: "body[input.kind]"}
     probe:
       method: GET
       path: /query
       query: {query: "'select * from ' + input.kind + ' where ' + input.unique", minorversion: "75"}
+      receives: quickbooks_answer
       found: "status == 200 && size(default(body.QueryResponse[input.kind], [])) == 1"
       absent: "status == 200 && has(body.QueryResponse) && size(default(body.QueryResponse[input.kind], [])) == 0"
       result: {row: "body.QueryResponse[input.kind][0]"}
@@ -40,6 +43,7 @@ operations:
     query: {minorversion: "75"}
     body: "merge(input.record, {'sparse': false})"
     idempotency: natural
+    receives: quickbooks_answer
     result: {row: "body[input.kind]"}
 
   read_for_change:

@@ -35,6 +35,7 @@ operations:
     path: "/services/data/v62.0/sobjects/Account/Syncline_Key__c/{input.key}"
     body: "salesforce_account_values(input)"
     idempotency: natural
+    receives: {id: text}
     result: {id: body.id}
 
   change_customer:

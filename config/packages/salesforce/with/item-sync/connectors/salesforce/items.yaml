@@ -28,11 +28,13 @@ operations:
     method: POST
     path: /services/data/v62.0/sobjects/Product2
     body: salesforce_item_values(input)
+    receives: {id: text}
     result: {id: body.id}
     probe:
       method: GET
       path: /services/data/v62.0/query
       query: {q: "'SELECT Id FROM Product2 WHERE ProductCode = ' + salesforce_text(input.sku)"}
+      receives: salesforce_page
       found: "status == 200 && size(body.records) == 1"
       absent: "status == 200 && body.records == []"
       result: {id: "body.records[0].Id"}

@@ -13,6 +13,7 @@ operations:
         + (has(input.id) ? 'Id = ' + salesforce_text(input.id) : cursor_after(input) == null ? 'Id != null' : 'Id > ' + salesforce_text(cursor_after(input)))
         + (cursor_since(input) == null ? '' : ' AND SystemModstamp >= ' + format_time(timestamp(cursor_since(input)), '%Y-%m-%dT%H:%M:%SZ'))
         + ' ORDER BY Id LIMIT 500'
+    receives: salesforce_page
     result: {rows: body.records, next: "body.done && size(body.records) < 500 ? null : last(body.records).Id"}
 
   # The condition has whole seconds.

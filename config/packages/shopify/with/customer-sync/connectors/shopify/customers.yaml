@@ -96,6 +96,7 @@ operations:
     body:
       query: "'mutation($input: CustomerInput!) { done: customerCreate(input: $input) { customer { legacyResourceId } userErrors { message } } }'"
       variables: {input: input.values}
+    receives: shopify_answer
     outcomes:
       - {when: "status == 200 && default(body.errors[0].extensions.code, '') == 'THROTTLED'", is: throttled, wait: "5"}
       - {when: "status == 200 && default(body.errors[0].extensions.code, '') == 'INTERNAL_SERVER_ERROR'", is: retry}
@@ -109,6 +110,7 @@ operations:
       body:
         query: "'query($email: String) { customer: customerByIdentifier(identifier: {emailAddress: $email}) { legacyResourceId } }'"
         variables: {email: input.email}
+      receives: shopify_answer
       found: "status == 200 && has(body.data.customer.legacyResourceId)"
       absent: "status == 200 && !has(body.errors) && body.data.customer == null"
       result: {id: body.data.customer.legacyResourceId}

@@ -83,6 +83,7 @@ operations:
     method: POST
     path: /admin/api/2026-10/graphql.json
     body: {query: input.query, variables: input.variables}
+    receives: shopify_answer
     outcomes:
       - {when: "status == 200 && default(body.errors[0].extensions.code, '') == 'THROTTLED'", is: throttled, wait: "5"}
       - {when: "status == 200 && has(body.errors)", is: failed, detail: "body.errors[0].message"}

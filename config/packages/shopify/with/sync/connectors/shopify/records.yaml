@@ -9,6 +9,7 @@ operations:
     path: /admin/api/2026-10/graphql.json
     body: {query: input.query, variables: input.variables}
     idempotency: natural                    # callers that create first read whether it is there
+    receives: shopify_answer
     outcomes:
       - {when: "status == 200 && default(body.errors[0].extensions.code, '') == 'THROTTLED'", is: throttled, wait: "5"}
       - {when: "status == 200 && default(body.errors[0].extensions.code, '') == 'INTERNAL_SERVER_ERROR'", is: retry}

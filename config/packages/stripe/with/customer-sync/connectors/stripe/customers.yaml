@@ -47,6 +47,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_customer
     result: {id: body.id, record: stripe_to_customer(body)}
 
   change_customer:
@@ -72,11 +73,13 @@ operations:
     method: GET
     path: /v1/subscriptions
     query: {customer: input.id, limit: "1"}
+    receives: {data: list}
     result: {count: size(body.data)}
 
   delete_customer:
     method: DELETE
     path: "/v1/customers/{input.id}"
+    receives: stripe_customer
     result: {id: body.id}
 
 subscribes:

@@ -40,6 +40,7 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: stripe_product
     result: {id: body.id, record: stripe_to_item(body)}
 
   change_item:

@@ -10,6 +10,7 @@ operations:
   read_object:
     method: GET
     path: "/v1/{input.kind}/{input.id}"
+    receives: stripe_kinds[input.kind]
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {object: body}}
       - {when: "status == 404 && default(body.error.code, '') == 'resource_missing'", is: ok, result: {object: "null"}}
@@ -27,17 +28,20 @@ operations:
       "created[gte]?": input.created_from
       "arrival_date[gte]?": input.arrives_from
       "arrival_date[lt]?": input.arrives_before
+    receives: {data: ["stripe_kinds[input.kind]"], has_more: bool}
     result: {items: body.data, more: body.has_more}
 
   read_account:
     method: GET
     path: /v1/account
+    receives: stripe_account
     result: {id: body.id, payouts: "default(body.settings.payouts.schedule.interval, '')"}
 
   # The lines of a payout can be listed only once Stripe has reconciled it.
   read_payout:
     method: GET
     path: "/v1/payouts/{input.id}"
+    receives: stripe_payout
     result: {automatic: body.automatic, currency: body.currency.upper()}
     outcomes:
       - {when: "status == 200 && body.reconciliation_status == 'in_progress'", is: busy, wait: "60", detail: Stripe is still reconciling the payout}
@@ -47,6 +51,7 @@ operations:
     path: /v1/products
     form: {id: input.id, name: input.name}
     idempotency: natural
+    receives: stripe_product
     result: {id: body.id}
     outcomes:
       - {when: "status == 400 && default(body.error.code, '') == 'resource_already_exists'", is: ok, result: {id: input.id}}
@@ -56,6 +61,7 @@ operations:
     path: "/v1/products/{input.product}"
     form: {"metadata[payment_link]": input.link}
     idempotency: natural
+    receives: stripe_product
     result: {id: body.id}
 
   # A second link does no harm: nobody learns its address.
@@ -76,6 +82,7 @@ operations:
       submit_type: "'pay'"
       "managed_payments[enabled]": "'false'"        # on by default in new accounts; Stripe would be the seller, and add its own tax
     idempotency: harmless
+    receives: stripe_payment_link
     result: {id: body.id, url: body.url}
     outcomes:
       - {when: "status >= 500", is: retry}                # the next period has another key
@@ -90,6 +97,7 @@ operations:
       charge?: input.charge
       amount: stripe_units(input.amount)
       "metadata[reference]": input.reference
+    receives: stripe_refund
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {refund: body}}
       - when: "status in [400, 402] && default(headers['idempotent-replayed'], '') == 'true' && input.period == ''"
@@ -116,4 +124,5 @@ operations:
       description: "'Invoice ' + input.invoice"
       "metadata[invoice]": input.invoice
       "metadata[reference]": input.reference
+    receives: stripe_payment_intent
     result: {id: body.id, status: body.status, amount: body.amount}

@@ -15,6 +15,7 @@ operations:
   read_balance:
     method: GET
     path: /v1/balance
+    receives: stripe_balance
     result:
       parts: body.available + body.pending
       at: "has(headers.date) ? int(parse_time(headers.date, 'rfc2822')) : null"
@@ -29,6 +30,7 @@ operations:
       payout?: input.payout
       "created[gte]?": input.created_from
       "created[lte]?": input.created_until
+    receives: {data: [stripe_balance_transaction], has_more: bool}
     result: {lines: body.data, more: body.has_more}
 
   # In the cursor, `payout` is the one whose lines are being listed, and `payouts` are those that follow, the oldest first.

@@ -39,6 +39,7 @@ operations:
     path: "/v1/payment_links/{input.id}"
     form: {active: "false"}
     idempotency: natural
+    receives: stripe_payment_link
     outcomes:
       - {when: "status == 200 && !body.active", is: ok, result: {}}
 

@@ -28,12 +28,14 @@ operations:
       invoice?: input.invoice
       "created[gte]?": input.created_from
       type?: input.type
+    receives: {data: ["stripe_kinds[input.kind]"], has_more: bool}
     result: {items: body.data, more: body.has_more}
 
   read_billing:
     method: GET
     path: "/v1/{input.kind}/{input.id}"
     query: {"expand[0]?": input.expand}
+    receives: stripe_kinds[input.kind]
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: body}
 
@@ -41,6 +43,7 @@ operations:
     method: GET
     path: "/v1/{input.kind}/{input.id}/lines"
     query: {limit: "100"}
+    receives: {data: ["stripe_lines[input.kind]"], has_more: bool}
     expect: [{that: "!body.has_more", else: "'it has more than 100 lines'"}]
     result: {items: body.data}
 
@@ -174,5 +177,6 @@ operations:
     idempotency: header
     key_kept: 24h
     uncertain: resend
+    receives: {id: text}
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {}}

@@ -6,6 +6,7 @@ operations:
   read_record:
     method: GET
     path: "/v1/{input.kind}/{input.id}"
+    receives: stripe_kinds[input.kind]
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {row: "default(body.deleted, false) ? null : body"}}
       # Stripe keeps a trace of a deleted customer. One that it has never known means that the key is of another account or mode.
@@ -16,6 +17,7 @@ operations:
     method: GET
     path: "/v1/{input.kind}"
     query: {limit: "100", starting_after?: input.after}
+    receives: {data: ["stripe_kinds[input.kind]"], has_more: bool}
     result: {rows: body.data, next: "body.has_more ? last(body.data).id : null"}
 
   # Lists cannot be filtered by the time of a change, but events can. Stripe keeps them for 30 days.
@@ -29,6 +31,7 @@ operations:
       "created[gte]": int(timestamp(input.cursor.since))
       limit: "100"
       starting_after?: input.cursor.after
+    receives: {data: [stripe_event], has_more: bool}
     result: {events: body.data, next: "body.has_more ? last(body.data).id : null"}
 
   update_object:
@@ -42,4 +45,5 @@ operations:
       active?: input.values.active
       metadata?: input.values.metadata
     idempotency: natural
+    receives: stripe_kinds[input.kind]
     result: {id: body.id, row: body}

@@ -179,6 +179,7 @@ operations:
     path: /rest/model/res.user/get_preferences
     body: {context_only: "true"}
     idempotency: read
+    receives: {company: number}
     result: {company: body.company}
 
 subscribes:

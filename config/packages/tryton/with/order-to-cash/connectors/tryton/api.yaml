@@ -12,6 +12,7 @@ operations:
       o: "base64_encode(string(default(input.order, [['id', 'ASC']])))"
       f: "input.fields.split(' ')"
       s?: string(input.limit)
+    receives: ["tryton_models[input.model]"]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 
@@ -22,6 +23,7 @@ operations:
     headers: {X-Tryton-Context: "tryton_context({})"}
     body: {domain: input.domain, fields_names: "input.fields.split(' ')"}
     idempotency: read
+    receives: ["tryton_models[input.model]"]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 
@@ -30,6 +32,7 @@ operations:
     path: /rest/model/{input.model}/{input.id}
     headers: {X-Tryton-Context: "tryton_context({})"}
     query: {f: "input.fields.split(' ')"}
+    receives: tryton_models[input.model]
     result: body
 
   create:
@@ -38,6 +41,7 @@ operations:
     headers: {X-Tryton-Context: "tryton_context({})"}
     query: {f: "default(input.fields, 'id').split(' ')"}
     body: input.values
+    receives: tryton_models[input.model]
     result: body
 
   # `values` must not create lines, since a repeat would create them again.
@@ -48,6 +52,7 @@ operations:
     query: {f: "default(input.fields, 'id').split(' ')"}
     body: input.values
     idempotency: natural
+    receives: tryton_models[input.model]
     result: body
 
   # Presses a button. Tryton refuses one that the record's state does not show. With `may_refuse`, its objection is returned as `refusal`.
@@ -57,6 +62,7 @@ operations:
     headers: {X-Tryton-Context: "tryton_context({})"}
     query: {f: "default(input.fields, 'state').split(' ')"}
     body: "{}"
+    receives: tryton_models[input.model]
     outcomes:
       - {when: "has(input.may_refuse) && status == 400 && type(body) == map && has(body.message)", is: ok, result: {refusal: body.message}}
     result: body
@@ -68,6 +74,7 @@ operations:
     headers: {X-Tryton-Context: "tryton_context({})"}
     body: {fieldnames: "[input.field]"}
     idempotency: read
+    receives: tryton_models[input.model]
     result: body
 
   # Calls a method of a model that only reads.
@@ -77,6 +84,7 @@ operations:
     headers: {X-Tryton-Context: "tryton_context({})"}
     body: "default(input.arguments, {})"
     idempotency: read
+    receives: tryton_methods[input.method]
     result: {value: body}
 
   # Calls a method by JSON-RPC, which is slow since Tryton hashes the password each time.
@@ -87,6 +95,7 @@ operations:
     auth: {scheme: basic, username: {ref: "env:TRYTON_USER"}, password: {ref: "env:TRYTON_PASSWORD"}}
     body: {id: "1", method: input.method, params: "input.arguments + [merge({'company': tryton_company()}, default(input.context, {}))]"}
     idempotency: harmless                   # for the methods below, whose callers first read whether the work is done
+    receives: {result: any}
     outcomes:
       - {when: "status == 200 && 'result' in body", is: ok, result: {value: body.result}}
       - when: "status == 200 && body.error[0] == 'UserError' && input.method == 'model.account.move.reconciliation.delete'"

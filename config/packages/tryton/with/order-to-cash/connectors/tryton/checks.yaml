@@ -110,6 +110,7 @@ operations:
     auth: {scheme: basic, username: {ref: "env:TRYTON_USER"}, password: {ref: "env:TRYTON_PASSWORD"}}
     body: {id: "1", method: "'model.ir.date.today'", params: "[{}]"}
     idempotency: read
+    receives: {"id, result": any}
     outcomes:
       - {when: "status in [401, 429] || status == 200 && has(body.id)", is: ok, result: {accepted: "status == 200 && 'result' in body"}}
 

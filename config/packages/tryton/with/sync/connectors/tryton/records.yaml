@@ -13,6 +13,7 @@ operations:
       o: "base64_encode(string([['id', 'ASC']]))"
       f: "input.fields.split(' ')"
       s?: string(input.limit)
+    receives: ["tryton_models[input.model]"]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 
@@ -23,12 +24,14 @@ operations:
     headers: {X-Tryton-Context: "base64_encode(string(default(input.context, {})))"}
     query: {f: "'id'"}
     body: input.values
+    receives: tryton_models[input.model]
     result: {id: string(body.id)}
     probe:
       method: GET
       path: /rest/model/{input.model}
       headers: {X-Tryton-Context: "base64_encode(string({'active_test': false}))"}
       query: {d: "base64_encode(string(input.unique)).replace('+', '-').replace('/', '_')", f: "'id'"}
+      receives: ["tryton_models[input.model]"]
       found: "status == 200 && size(body) == 1 && has(body[0].id)"
       absent: "status == 200 && body == []"
       result: {id: "string(body[0].id)"}
@@ -40,6 +43,7 @@ operations:
     auth: {scheme: basic, username: {ref: "env:TRYTON_USER"}, password: {ref: "env:TRYTON_PASSWORD"}}
     body: {id: "1", method: input.method, params: "input.arguments + [default(input.context, {})]"}
     idempotency: harmless                   # its callers first read whether the work is done
+    receives: {result: any}
     outcomes:
       - {when: "status == 200 && 'result' in body", is: ok, result: {value: body.result}}
       - {when: "status == 200 && body.error[0] == 'ConcurrencyException'", is: failed, detail: somebody has just changed the record in Tryton}
@@ -53,6 +57,7 @@ operations:
     auth: {scheme: basic, username: {ref: "env:TRYTON_USER"}, password: {ref: "env:TRYTON_PASSWORD"}}
     body: {id: "1", method: "'model.res.user.get_preferences'", params: "[true, {}]"}
     idempotency: read
+    receives: {result: tryton_user}
     outcomes:
       - {when: "status in [401, 429]", is: failed, detail: Tryton does not accept TRYTON_USER and TRYTON_PASSWORD}
     result: body.result

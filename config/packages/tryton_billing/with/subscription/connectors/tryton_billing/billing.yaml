@@ -32,6 +32,7 @@ operations:
       o: "base64_encode(string([[default(input.order, 'id'), 'ASC']]))"
       f: "input.fields.split(' ')"
       s?: string(input.limit)
+    receives: ["tryton_billing_models[input.model]"]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 

@@ -74,6 +74,7 @@ operations:
     body:
       query: "'mutation($input: CreateCustomerInput!) { done: createCustomer(input: $input) { ... on Customer { id } ... on ErrorResult { errorCode message } } }'"
       variables: {input: input.values}
+    receives: {data: vendure_data}
     outcomes:
       - {when: "status == 200 && has(body.data.done.errorCode)", is: failed, detail: "input.email + ': ' + body.data.done.message"}
     result: {id: body.data.done.id}
@@ -83,6 +84,7 @@ operations:
       body:
         query: "'query($email: String) { customers(options: {filter: {emailAddress: {eq: $email}}}) { items { id } } }'"
         variables: {email: input.email.trim().lower()}
+      receives: {data: vendure_data}
       found: "status == 200 && size(body.data.customers.items) == 1"
       absent: "status == 200 && body.data.customers.items == []"
       result: {id: "body.data.customers.items[0].id"}

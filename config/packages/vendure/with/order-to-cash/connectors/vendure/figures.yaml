@@ -42,4 +42,5 @@ operations:
         fulfillments { createdAt state lines { orderLineId quantity } }
         payments { id updatedAt state method amount transactionId refunds { id updatedAt state total transactionId } } } } }'
       variables: {filter: {type: {notEq: "'Seller'"}, orderPlacedAt: {after: input.after}}, skip: input.skip}
+    receives: {data: vendure_data}
     result: {orders: body.data.orders.items}

@@ -72,12 +72,19 @@ operations:
               'stockLevels': [{'stockLocationId': one.stockLevels[0].stockLocationId, 'stockOnHand': input.available + one.stockLevels[0].stockAllocated}]})
     result: {}
 
-  ask_shop: {method: POST, path: /admin-api, idempotency: read, body: {query: input.query, variables: input.variables}, result: body.data}
+  ask_shop:
+    method: POST
+    path: /admin-api
+    idempotency: read
+    body: {query: input.query, variables: input.variables}
+    receives: {data: vendure_data}
+    result: body.data
 
   change_shop:
     method: POST
     path: /admin-api
     body: {query: input.query, variables: input.variables}
+    receives: {data: vendure_data}
     outcomes:
       - when: "default(body.errors[0].extensions.code, '') == 'FORBIDDEN'"
         is: failed

@@ -70,6 +70,7 @@ operations:
         totalItems items { id orderPlacedAt updatedAt payments { updatedAt refunds { updatedAt } } fulfillments { updatedAt }
         modifications { createdAt } } } }'
       variables: {filter: input.filter, take: input.take}
+    receives: {data: vendure_data}
     result:
       orders: body.data.orders.items
       more: "body.data.orders.totalItems > size(body.data.orders.items)"
@@ -95,4 +96,5 @@ operations:
         fulfillments { createdAt updatedAt state lines { orderLineId quantity } }' + vendure_select_custom(order_fields()) + ' } } }
         fragment address on OrderAddress { fullName company streetLine1 streetLine2 city province postalCode countryCode }'
       variables: {ids: input.ids, take: "size(input.ids)"}
+    receives: {data: vendure_data}
     result: {orders: "body.data.orders.items.map(order, vendure_without_idle_refunds(vendure_with_history(order)))"}

@@ -8,6 +8,7 @@ operations:
     path: /admin-api
     idempotency: read
     body: {query: input.query, variables?: input.variables}
+    receives: {data: vendure_data}
     result: body.data
 
   # The mutation's field has the alias `done`. Vendure returns a refusal as its value.
@@ -16,6 +17,7 @@ operations:
     path: /admin-api
     idempotency: natural                    # callers that create first read whether it is there
     body: {query: input.query, variables: input.variables}
+    receives: {data: vendure_data}
     outcomes:
       - {when: "status == 200 && type(default(body.data.done, null)) == map && has(body.data.done.errorCode)", is: failed, detail: body.data.done.message}
       - {when: "status == 200 && type(default(body.data.done, null)) == map && default(body.data.done.result, '') == 'NOT_DELETED'", is: failed, detail: body.data.done.message}

@@ -21,6 +21,7 @@ operations:
     method: GET
     path: /customers
     query: {role: "'customer'", orderby: "'id'", order: "'asc'", per_page: "100", page: "default(cursor_after(input), '1')"}
+    receives: [woocommerce_customer]
     outcomes:
       - when: "status == 200 && type(body) == list"
         is: ok
@@ -55,6 +56,7 @@ operations:
     method: DELETE
     path: "/customers/{input.id}"
     query: {force: "'true'"}
+    receives: woocommerce_customer
     result: {id: string(body.id)}
 
 subscribes:

@@ -64,6 +64,7 @@ operations:
       order: "'asc'"
       per_page: "100"
       offset: "default(cursor_after(input), '0')"
+    receives: [woocommerce_product]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 
@@ -71,12 +72,14 @@ operations:
     method: GET
     path: "/products/{input.product}/variations"
     query: {orderby: "'id'", order: "'asc'", per_page: "100", offset: input.offset}
+    receives: [woocommerce_product]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
 
   read_variation:
     method: GET
     path: "/products/{input.product}/variations/{input.id}"
+    receives: woocommerce_product
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {row: "default(body.status, '') == 'trash' ? null : body"}}
       - {when: "status == 404 && default(body.code, '').endsWith('invalid_id')", is: ok, result: {row: "null"}}
@@ -86,6 +89,7 @@ operations:
     path: "/products/{input.product}/variations/{input.id}"
     body: input.values
     idempotency: natural
+    receives: woocommerce_product
     result: {id: string(body.id)}
 
   add_item:
@@ -113,6 +117,7 @@ operations:
   read_setting:
     method: GET
     path: "/settings/{input.group}/{input.name}"
+    receives: {value: text}
     result: {value: body.value}
 
 subscribes:

@@ -26,6 +26,7 @@ operations:
       _fields: >-
         'id,number,status,currency,total,total_tax,billing,shipping,payment_method,transaction_id,meta_data,date_created_gmt,'
         + 'date_modified_gmt,date_paid_gmt,date_completed_gmt,line_items,shipping_lines,fee_lines,tax_lines,refunds'
+    receives: [woocommerce_order]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {orders: body, more: "int(headers['x-wp-total']) > input.offset + 100"}}
       - {when: "status in [200, 400, 403, 404]", is: failed, detail: "default(body.message, 'the answer is no list of orders')"}
@@ -34,6 +35,7 @@ operations:
     method: GET
     path: /refunds
     query: {include: input.ids, per_page: "'100'", dp: "'6'"}
+    receives: [woocommerce_refund]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {refunds: body}}
       - {when: "status == 404", is: failed, detail: "'the shop does not list its refunds: the tie-out needs WooCommerce 9.0 or later'"}

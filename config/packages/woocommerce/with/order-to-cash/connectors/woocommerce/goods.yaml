@@ -45,15 +45,23 @@ operations:
     method: GET
     path: "/{input.kind}"
     query: {search?: input.search, sku?: input.sku, per_page: "'100'", _fields: input.fields}
+    receives: ["woocommerce_kinds[input.kind]"]
     result: {rows: "body.filter(row, row.id > 0)"}
 
-  list_notes: {method: GET, path: "/orders/{input.id}/notes", result: {rows: "body.filter(row, row.id > 0)"}}
+  list_notes: {method: GET, path: "/orders/{input.id}/notes", receives: [woocommerce_note], result: {rows: "body.filter(row, row.id > 0)"}}
 
-  write_stock: {method: PUT, path: "/products/{input.id}", body: {stock_quantity: input.quantity}, idempotency: natural, result: {id: body.id}}
+  write_stock:
+    method: PUT
+    path: "/products/{input.id}"
+    body: {stock_quantity: input.quantity}
+    idempotency: natural
+    receives: woocommerce_product
+    result: {id: body.id}
 
   write_variation_stock:
     method: PUT
     path: "/products/{input.product}/variations/{input.id}"
     body: {stock_quantity: input.quantity}
     idempotency: natural
+    receives: woocommerce_product
     result: {id: body.id}

@@ -8,6 +8,7 @@ operations:
   get_setting:
     method: GET
     path: "/settings/general/{input.name}"
+    receives: {value: text}
     outcomes:
       - {when: "status == 200", is: ok, result: {value: body.value}}
       - {when: "status in [400, 403, 404]", is: failed, detail: "default(body.message, 'status ' + string(status))"}
@@ -33,6 +34,7 @@ operations:
         'id,number,status,currency,prices_include_tax,total,total_tax,customer_id,billing,shipping,payment_method,transaction_id,meta_data,'
         + 'date_created,date_created_gmt,date_modified_gmt,date_paid,date_paid_gmt,date_completed,date_completed_gmt,'
         + 'line_items,shipping_lines,fee_lines,tax_lines,refunds,customer_note'
+    receives: [woocommerce_order]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {orders: body, more: "int(headers['x-wp-totalpages']) > default(input.page, 1)"}}
       - {when: "status in [200, 400, 403, 404]", is: failed, detail: "default(body.message, 'the answer is no list of orders')"}
@@ -41,6 +43,7 @@ operations:
     method: GET
     path: "/orders/{input.id}/refunds"
     query: {per_page: "'100'", dp: "'6'"}
+    receives: [woocommerce_refund]
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {id: input.id, refunds: body}}
       - {when: "status in [200, 400, 403, 404]", is: failed, detail: "default(body.message, 'the answer is no list of refunds')"}

@@ -11,6 +11,7 @@ operations:
   read_record:
     method: GET
     path: "/{input.kind}/{input.id}"
+    receives: woocommerce_kinds[input.kind]
     outcomes:
       - {when: "status == 200 && has(body.id)", is: ok, result: {row: "default(body.status, '') == 'trash' ? null : body"}}
       - {when: "status == 404 && default(body.code, '').endsWith('invalid_id')", is: ok, result: {row: "null"}}
@@ -20,11 +21,13 @@ operations:
     method: POST
     path: "/{input.kind}"
     body: input.values
+    receives: woocommerce_kinds[input.kind]
     result: {id: string(body.id), row: body}
     probe:
       method: GET
       path: "/{input.kind}"
       query: {email?: input.unique.email, sku?: input.unique.sku}
+      receives: ["woocommerce_kinds[input.kind]"]
       found: "status == 200 && size(body) == 1 && has(body[0].id)"
       absent: "status == 200 && body == []"
       result: {id: "string(body[0].id)", row: "body[0]"}
@@ -34,4 +37,5 @@ operations:
     path: "/{input.kind}/{input.id}"
     body: input.values
     idempotency: natural
+    receives: woocommerce_kinds[input.kind]
     result: {id: string(body.id), row: body}

@@ -26,6 +26,7 @@ operations:
     path: /api.xro/2.0/Contacts
     headers: {If-Modified-Since?: cursor_since(input)}
     query: {order: "'ContactID'", includeArchived: "'true'", page: "default(cursor_after(input), '1')", pageSize: "500"}
+    receives: xero_answer
     result:
       records: "body.Contacts.filter(row, default(row.IsCustomer, false) || !default(row.IsSupplier, false)).map(row, xero_to_customer(row))"
       next: "size(body.Contacts) < 500 ? null : string(int(default(cursor_after(input), '1')) + 1)"
@@ -56,6 +57,7 @@ operations:
     method: GET
     path: /api.xro/2.0/Contacts
     query: {IDs: input.id, includeArchived: "'true'", page: "1"}
+    receives: xero_answer
     result: {row: "body.Contacts == [] ? null : body.Contacts[0]"}
     batch:
       size: 40                              # their ids must fit into the address

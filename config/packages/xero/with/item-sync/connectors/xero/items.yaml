@@ -28,6 +28,7 @@ operations:
     path: /api.xro/2.0/Items
     headers: {If-Modified-Since?: cursor_since(input)}
     query: {unitdp: "4"}
+    receives: xero_answer
     result: {records: "body.Items.filter(row, default(row.IsSold, true)).map(row, xero_to_item(row))", next: "null"}
 
   add_item:
@@ -57,6 +58,7 @@ operations:
     method: GET
     path: "/api.xro/2.0/Items/{input.id}"
     query: {unitdp: "4"}
+    receives: xero_answer
     outcomes:
       - {when: "status == 404", is: ok, result: {row: "null"}}
     result: {row: "body.Items[0]"}

@@ -20,12 +20,14 @@ operations:
       includeArchived?: input.archived
       page?: input.page
       pageSize?: input.page_size
+    receives: xero_answer
     result: {rows: "body[input.kind]"}
 
   read:
     method: GET
     path: "/api.xro/2.0/{input.kind}/{input.id}"
     query: {unitdp?: "input.kind == 'Contacts' ? null : 4"}
+    receives: xero_answer
     result: {row: "body[input.kind][0]"}
 
   # Creates a record, and never changes one.
@@ -36,6 +38,7 @@ operations:
     body: "{input.kind: [input.record]}"
     idempotency: header
     key_kept: 6m
+    receives: xero_answer
     outcomes:
       - when: "status == 200 && size(default(body[input.kind][0].ValidationErrors, [])) > 0"
         is: failed
@@ -51,6 +54,7 @@ operations:
     body: "{input.kind: [input.record]}"
     idempotency: header
     key_kept: 6m
+    receives: xero_answer
     outcomes:
       - when: "status == 200 && size(default(body[input.kind][0].ValidationErrors, [])) > 0"
         is: failed
@@ -64,6 +68,7 @@ operations:
     body: {Allocations: [{Invoice: {InvoiceID: input.invoice_id}, Amount: input.amount, Date: input.date}]}
     idempotency: header
     key_kept: 6m
+    receives: xero_answer
     outcomes:
       - when: "status == 200 && size(default(body.Allocations[0].ValidationErrors, [])) > 0"
         is: failed

@@ -82,6 +82,7 @@ operations:
       order?: "input.kind == 'BankTransfers' ? null : xero_singular(input.kind) + 'ID ASC'"
       page?: "input.kind == 'BankTransfers' ? null : input.page"
       pageSize?: "input.kind == 'BankTransfers' ? null : 1000"
+    receives: xero_answer
     outcomes:
       - {when: "status in [401, 403] && input.kind == 'ManualJournals'", is: ok, result: {allowed: false, rows: "[]", count: 0, more: false}}
     result:
@@ -117,6 +118,7 @@ operations:
     method: GET
     path: /api.xro/2.0/Reports/BankSummary
     query: {fromDate: input.from, toDate: input.from}
+    receives: xero_answer
     outcomes:
       - {when: "status in [401, 403]", is: ok, result: {rows: "null"}}
     result: {rows: "body.Reports[0].Rows"}

@@ -13,6 +13,7 @@ operations:
     headers: {Idempotency-Key: "sha256(key + string(input))"}
     query: {unitdp?: "input.kind == 'Items' ? 4 : null"}
     body: "{input.kind: [input.record]}"
+    receives: xero_answer
     outcomes:
       - {when: "status == 200 && xero_errors(body[input.kind][0]) != ''", is: failed, detail: "xero_errors(body[input.kind][0])"}
     result: {row: "body[input.kind][0]"}
@@ -20,6 +21,7 @@ operations:
       method: GET
       path: "/api.xro/2.0/{input.kind}"
       query: {where: input.unique, unitdp?: "input.kind == 'Items' ? 4 : null", page?: "input.kind == 'Contacts' ? 1 : null"}
+      receives: xero_answer
       found: "status == 200 && size(body[input.kind]) == 1"
       absent: "status == 200 && body[input.kind] == []"
       result: {row: "body[input.kind][0]"}
@@ -41,6 +43,7 @@ operations:
     query: {unitdp?: "input.kind == 'Items' ? 4 : null"}
     body: "{input.kind: [input.record]}"
     idempotency: natural
+    receives: xero_answer
     outcomes:
       - {when: "status == 200 && xero_errors(body[input.kind][0]) != ''", is: failed, detail: "xero_errors(body[input.kind][0])"}
     result: {row: "body[input.kind][0]"}

@@ -65,7 +65,7 @@ operations:
   read_billed_invoice:
     steps:
       kind: {result: "input.id.contains('.') ? input.id.split('.')[0] : 'invoices'"}
-      document: {call: get, with: {kind: steps.kind, id: "last(input.id.split('.'))"}}
+      document: {call: get, with: {kind: steps.kind, id: "last(input.id.split('.'))"}, receives: zuora_document}
       account: {when: "steps.document.status == 'Posted'", call: read_customer, with: {id: steps.document.accountId}}
       memo: {when: "steps.account != null && steps.kind != 'invoices'", result: "zuora_to_memo(steps.kind, steps.document, steps.account)"}
       invoice: {when: "steps.account != null && steps.kind == 'invoices'", call: complete_invoice, with: {invoice: steps.document, account: steps.account}}
