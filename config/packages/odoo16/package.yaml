@@ -6,6 +6,8 @@ based_on: odoo
 
 changes:
   - version: 3
+    note: It declares the system's answers, so `lint` finds misspelt members.
+  - version: 3
     note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: A delivery or a return of an earlier day keeps that day when Odoo's answer is lost. Before, it got the day on which it was booked.

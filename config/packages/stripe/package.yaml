@@ -33,6 +33,8 @@ hooks:
 
 changes:
   - version: 3
+    note: It declares the system's answers, so `lint` finds misspelt members.
+  - version: 3
     note: Hooks read and write the extra fields of customers and items.
   - version: 3
     note: It states the service periods of its invoices, by which the tie-out checks deferred revenue.
