@@ -15,7 +15,7 @@ use syncline_expr::{Expr, Names, reading, rule};
 use syncline_formats::{BodyFormat, CONVERTED};
 use syncline_model::builtin::letter;
 use syncline_model::class::ServiceClass;
-use syncline_model::definitions::{DataType, RECEIVES};
+use syncline_model::definitions::DataType;
 use syncline_model::document::{Fields, Item, Spanned, YamlKind, YamlNode};
 use syncline_model::envelope::Evidence;
 use syncline_model::id::{EntityId, IdError, parse_region};
@@ -560,7 +560,7 @@ fn parse_secret(item: &Item<'_>) -> Option<SecretDef> {
 fn parse_message_rule(item: &Item<'_>, names: &Names) -> Option<MessageRule> {
     let mut fields = item.fields()?;
     let version = fields.optional("version").and_then(|item| reading::compile_expr(&item, names));
-    fields.optional(RECEIVES); // the loader reads it, with the objects
+    fields.optional("receives"); // the loader reads it, with the objects
     let schemas = fields.optional_entries("schemas");
     let schemas =
         schemas.into_iter().filter_map(|(version, item)| Some((version.value, item.text()?))).collect();

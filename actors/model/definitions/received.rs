@@ -16,7 +16,7 @@ const NESTED_MAX: usize = 6;
 
 /// A place at which another system's data comes in.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Entrance {
+enum ReceivingPlace {
     Connector(String),
     Operation(String, String),
     Probe(String, String),
@@ -28,7 +28,7 @@ enum Entrance {
 pub struct ReceivedTypes {
     /// The objects, by name. Each has the members of all files that declare it.
     pub objects: BTreeMap<String, WrittenType>,
-    entrances: BTreeMap<Entrance, WrittenType>,
+    places: BTreeMap<ReceivingPlace, WrittenType>,
 }
 
 impl SharedDefinitions {
@@ -57,31 +57,33 @@ impl SharedDefinitions {
         let find_name = |key| root.node().get(key).and_then(YamlNode::as_text).map(str::to_owned);
         if let Some(source) = find_name("source") {
             for (name, message) in root.list_entries_of("messages") {
-                self.add_entrance(Some(Entrance::Message(source.clone(), name.value)), &message, false);
+                self.add_place(Some(ReceivingPlace::Message(source.clone(), name.value)), &message, false);
             }
         }
         let Some(connector) = find_name("connector").or_else(|| find_name("extends")) else { return };
-        self.add_entrance(Some(Entrance::Connector(connector.clone())), root, false);
+        self.add_place(Some(ReceivingPlace::Connector(connector.clone())), root, false);
         let mut steps = root.list_entries_of("checks");
         for (name, operation) in root.list_entries_of("operations") {
             if let Some(probe) = operation.find("probe") {
-                self.add_entrance(Some(Entrance::Probe(connector.clone(), name.value.clone())), &probe, true);
+                self.add_place(
+                    Some(ReceivingPlace::Probe(connector.clone(), name.value.clone())),
+                    &probe,
+                    true,
+                );
             }
-            self.add_entrance(Some(Entrance::Operation(connector.clone(), name.value)), &operation, true);
+            self.add_place(Some(ReceivingPlace::Operation(connector.clone(), name.value)), &operation, true);
             steps.extend(operation.list_entries_of("steps"));
         }
         for (_, step) in steps {
-            self.add_entrance(None, &step, true);
+            self.add_place(None, &step, true);
         }
     }
 
-    fn add_entrance(&mut self, entrance: Option<Entrance>, holder: &Item<'_>, has_input: bool) {
+    fn add_place(&mut self, place: Option<ReceivingPlace>, holder: &Item<'_>, has_input: bool) {
         let Some(item) = holder.find(RECEIVES) else { return };
         self.check_object(&item, has_input);
-        if let Some(entrance) = entrance {
-            Arc::make_mut(&mut self.received)
-                .entrances
-                .insert(entrance, WrittenType::from_object(item.node()));
+        if let Some(place) = place {
+            Arc::make_mut(&mut self.received).places.insert(place, WrittenType::from_object(item.node()));
         }
     }
 
@@ -128,10 +130,10 @@ impl SharedDefinitions {
         is_probe: bool,
         input: &Value,
     ) -> Option<DataType> {
-        let entrance = if is_probe { Entrance::Probe } else { Entrance::Operation };
-        let own = self.received.entrances.get(&entrance(connector.to_owned(), operation.to_owned()))?;
+        let place = if is_probe { ReceivingPlace::Probe } else { ReceivingPlace::Operation };
+        let own = self.received.places.get(&place(connector.to_owned(), operation.to_owned()))?;
         let mut kind = self.spell_out(own, input, &mut Vec::new());
-        if let Some(shared) = self.received.entrances.get(&Entrance::Connector(connector.to_owned())) {
+        if let Some(shared) = self.received.places.get(&ReceivingPlace::Connector(connector.to_owned())) {
             kind.allow_members_of(&self.spell_out(shared, input, &mut Vec::new()));
         }
         Some(kind)
@@ -139,7 +141,8 @@ impl SharedDefinitions {
 
     /// Returns the declared type of the body of a source's message, like [`Self::find_answer_type`].
     pub fn find_message_type(&self, source: &str, message: &str) -> Option<DataType> {
-        let own = self.received.entrances.get(&Entrance::Message(source.to_owned(), message.to_owned()))?;
+        let own =
+            self.received.places.get(&ReceivingPlace::Message(source.to_owned(), message.to_owned()))?;
         Some(self.spell_out(own, &Value::Null, &mut Vec::new()))
     }
 

@@ -215,6 +215,10 @@ impl<'t> NameChecker<'t> {
                 if matches!(*checker.types.get(declared), Form::List(_) | Form::Map(_, Origin::Type)) {
                     kind = checker.types.unite([kind, *given]);
                 }
+                // A user's hook reads members that its package does not list.
+                if !function.is_versioned && declared == Inferred::UNKNOWN {
+                    kind = checker.types.unite([kind, declared]);
+                }
                 scope = scope.with(name, kind);
             }
             for (name, step) in &function.steps {

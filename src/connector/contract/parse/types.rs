@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use syncline_model::definitions::{DataType, RECEIVES};
+use syncline_model::definitions::DataType;
 use syncline_model::document::{Fields, Item};
 
 use crate::contract::{FormulaTree, OperationDef};
 
 /// Accepts `receives`. The loader reads it with the objects, and a call does not depend on it.
 pub(super) fn pass_over_received(fields: &mut Fields<'_>) {
-    fields.optional(RECEIVES);
+    fields.optional("receives");
 }
 
 /// Accepts the `objects` and the `receives` of a connector, likewise.

@@ -135,6 +135,14 @@ fn right_names_get_no_warning() {
         lint("body.unheard_of", "\"body.sign in ['DBIT', 'DEBIT'] ? body.shelf_id : body.shelf_ids\""),
         ""
     );
+    // A hook may read what the object does not list.
+    let mut files = build_files("person.name", "person.nickname");
+    assert!(read(&files, "config").problems.to_string().contains("no member `nickname`"));
+    files
+        .get_mut("functions/desk.yaml")
+        .unwrap()
+        .insert_str(FUNCTIONS.find("    takes").unwrap(), "    versioned: false\n");
+    assert_eq!(read(&files, "config").problems.to_string(), "");
     // Another file has added it to the object.
     assert_eq!(lint("one.email", "one.phone"), "");
 }
