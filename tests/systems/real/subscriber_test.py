@@ -14,7 +14,7 @@ from tests.systems.company import overlay, set_key
 from . import odoo, tryton
 from .common import find_ports
 from .scenario import HOME, Integration, Refused
-from .staff import OdooStaff
+from .staff import OdooStaff, TrytonStaff
 
 # By system and kind, a field that the sync does not know.
 FIELDS = {
@@ -35,8 +35,7 @@ def open_system(tmp_path_factory):
             stack.callback(erp.stop)
             erp.install()
             erp.start(port := find_ports(1))
-            if name == "odoo":
-                OdooStaff(erp)  # Grants the right to create products.
+            {"tryton": TrytonStaff, "odoo": OdooStaff}[name](erp)  # Grants the right to create products.
             started[name] = erp.environment(f"http://127.0.0.1:{port}")
         folder = tmp_path_factory.mktemp(kind) / "config"
         integration = Integration(folder, "odoo,tryton", env=started[name], template=f"{kind}-sync")
