@@ -9,7 +9,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 use super::ApiOperation;
-use super::answer::{AnswerContent, USUAL};
+use super::answer::{AnswerContent, EMBEDDED, USUAL};
 use super::request::WrittenOperation;
 use super::schema::{ApiSchemas, Property, write_object};
 
@@ -62,10 +62,8 @@ fn write_answer<'d>(content: &AnswerContent<'d>, input: &Value, schemas: &ApiSch
         Some(item) => format!("[{}]", write_record(item, &Value::Null, schemas)),
         None => write_record(content.schema, input, schemas),
     };
-    match content.member {
-        Some(name) => write_object(std::iter::once((name, inner))),
-        None => inner,
-    }
+    let names = content.member.into_iter().chain(content.is_embedded.then_some(EMBEDDED));
+    names.fold(inner, |inner, name| write_object(std::iter::once((name, inner))))
 }
 
 fn write_record<'d>(schema: &'d YamlNode, input: &Value, schemas: &ApiSchemas<'d>) -> String {

@@ -447,6 +447,24 @@ fn the_next_cursor_of_a_list_leads_to_its_next_page_and_ends() {
 }
 
 #[test]
+fn a_list_is_found_beside_warnings_and_in_a_hal_document() {
+    let list = "{items: {properties: {id: {}}}}";
+    for (members, answer) in [
+        (format!("Warnings: {list}, People: {list}"), r#"{"People": [{"id": 1}]}"#),
+        (
+            format!("count: {{}}, _embedded: {{properties: {{people: {list}}}}}"),
+            r#"{"_embedded": {"people": [{"id": 1}]}}"#,
+        ),
+    ] {
+        let described = format!(
+            "paths: {{/a: {{get: {{responses: {{'200': {{schema: {{properties: {{{members}}}}}}}}}}}}}}}"
+        );
+        let text = import(&described, &["get_a"]);
+        assert_eq!(call(&text, "{}", answer).1.to_json(), r#"{"rows":[{"id":1}]}"#, "{text}");
+    }
+}
+
+#[test]
 fn a_patch_can_empty_a_field() {
     let text = import(
         "paths: {'/a/{id}': {patch: {parameters: [{name: id, in: path}, {in: body, name: body, schema: {properties: {a: {}, b: {}}}}]}}}",
