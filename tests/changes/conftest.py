@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 sys.path[:0] = [str(Path(__file__).parents[1] / "systems" / name) for name in ("described", "ledger")]
-pytest.register_assert_rewrite("kit", "firm", "trials", "judge_xero", "judge_quickbooks")
+pytest.register_assert_rewrite("kit", "firm", "trials", "sync_scenes", "judge_xero", "judge_quickbooks")
 
 from firm import Firm  # noqa: E402
 

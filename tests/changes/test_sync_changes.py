@@ -150,6 +150,19 @@ def test_phones_that_somebody_emptied_travel_without_an_exception(firm, form):
     firm.assert_no_exception_ever()
 
 
+def test_a_phone_emptied_in_the_erp_is_written_once_to_a_system_that_leaves_empty_members_out(firm):
+    """A second write would carry a stale revision, which a system such as QuickBooks refuses."""
+    firm.crm.alter = leave_out_empty
+    firm.start(20)
+    rename_firms(firm.erp, 1, 2, 3, 4)
+    wait_for_names(firm, 1, 2, 3, 4)
+    firm.erp.save("7", phone=None)
+    firm.wait_for(lambda: not firm.crm.rows["7"]["phone"], "the emptied phone")
+    firm.wait_for_rest()
+    assert firm.crm.log.count("7") == 1
+    firm.assert_no_exception_ever()
+
+
 def test_emptied_phones_travel_also_if_they_are_those_of_the_first_records(firm):
     firm.crm.alter = leave_out_empty
     firm.start(20)
