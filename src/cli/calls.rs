@@ -2,14 +2,14 @@
 
 use std::fmt::Write as _;
 
-use syncline_api::{CallInfo, CallKeeping, CallMessage, KeepCallsRequest, RecordCalls, RevealCallsRequest};
+use syncline_api::{CallKeeping, CallMessage, KeepCallsRequest, RecordCalls, RevealCallsRequest};
 
 use super::CliError;
 use super::ask::split_id;
 use super::client::{Client, NodeOptions};
-use super::output::{Printer, wrap};
+use super::output::Printer;
 use super::paint::Style;
-use super::show::format_time;
+use super::show::{format_time, render_call};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct CallsArgs {
@@ -77,22 +77,6 @@ fn render_calls(calls: &RecordCalls, id: &str, out: Printer) -> String {
                 let _ = write!(text, "\n     {} {line}", out.paint(Style::Dim, sign));
             }
         }
-    }
-    text
-}
-
-/// Renders a call as a paragraph of a history, with the empty line before it.
-pub(super) fn render_call(call: &CallInfo, out: Printer) -> String {
-    let status = out.paint(if call.is_success() { Style::Good } else { Style::Bad }, &call.describe_status());
-    let mut text = format!(
-        "\n\n  →  {}  {status}  {}  attempt {}\n{}",
-        format_time(&call.at),
-        call.describe_duration(),
-        call.attempt,
-        wrap(&call.describe(), 5)
-    );
-    if !call.detail.is_empty() {
-        let _ = write!(text, "\n{}", out.paint(Style::Odd, &wrap(&call.detail, 5)));
     }
     text
 }

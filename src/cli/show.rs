@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use serde_json::value::RawValue;
 use syncline_actors::time::Timestamp;
 use syncline_api::{
-    ApiEndInfo, BacklogInfo, BatchReport, ClusterInfo, ConnectorInfo, DecisionChoice, DecisionForm,
+    ApiEndInfo, BacklogInfo, BatchReport, CallInfo, ClusterInfo, ConnectorInfo, DecisionChoice, DecisionForm,
     DriftReport, EntityInfo, ExceptionInfo, HolderInfo, InputOption, MemberInfo, MessageOutcome, Page,
     PendingEffectInfo, ProcessInfo, Reconciliation, RecordList, SearchResults, SignInStatus, SloInfo,
     SourceBalance, SourceDetails, SystemStatus, TimelineEntry,
@@ -87,7 +87,7 @@ fn list_fields(fields: &RawValue) -> Vec<(String, String)> {
 /// Renders the history of an entity, one block per record.
 pub(super) fn render_timeline(
     page: &Page<TimelineEntry>,
-    calls: &[syncline_api::CallInfo],
+    calls: &[CallInfo],
     id: &str,
     out: Printer,
 ) -> String {
@@ -100,7 +100,7 @@ pub(super) fn render_timeline(
         while let Some(call) =
             calls.next_if(|call| call.at < entry.at || (call.at == entry.at && entry.kind == "outcome"))
         {
-            rendered.push_str(&super::calls::render_call(call, out));
+            rendered.push_str(&render_call(call, out));
         }
         let moved = if before == Some(&entry.status) {
             String::new()
@@ -126,8 +126,24 @@ pub(super) fn render_timeline(
             let _ = write!(rendered, "\n     {}", out.paint(style, change));
         }
     }
-    rendered.extend(calls.filter(|_| page.next.is_none()).map(|call| super::calls::render_call(call, out)));
+    rendered.extend(calls.filter(|_| page.next.is_none()).map(|call| render_call(call, out)));
     append_paging_hint(rendered, page.next.as_deref(), "--from")
+}
+
+/// Renders a call as a paragraph of a history, with the empty line before it.
+pub(super) fn render_call(call: &CallInfo, out: Printer) -> String {
+    let status = out.paint(if call.is_success() { Style::Good } else { Style::Bad }, &call.describe_status());
+    let mut text = format!(
+        "\n\n  →  {}  {status}  {}  attempt {}\n{}",
+        format_time(&call.at),
+        call.describe_duration(),
+        call.attempt,
+        super::output::wrap(&call.describe(), 5)
+    );
+    if !call.detail.is_empty() {
+        let _ = write!(text, "\n{}", out.paint(Style::Odd, &super::output::wrap(&call.detail, 5)));
+    }
+    text
 }
 
 /// Renders a list of records.

@@ -11,6 +11,7 @@ pub mod results;
 
 mod attempt;
 mod batch;
+mod call_sink;
 mod context;
 mod control;
 mod daily;
@@ -33,9 +34,9 @@ mod work;
 mod worker;
 
 #[doc(hidden)]
-pub use attempt::keep::{CallSink, EndedCall};
-#[doc(hidden)]
 pub use attempt::shapes::is_held_for_change;
+#[doc(hidden)]
+pub use call_sink::{CallSink, EndedCall};
 pub use daily::ledger::CallLedger;
 pub use deps::{DispatcherDeps, EpochLookup, NoopOutboxObserver, OutboxObserver};
 pub use direct_read::DirectReadError;

@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use syncline_model::outbox::OutboxRow;
 use syncline_model::value::Value;
 
-use super::attempt::keep::CallSink;
+use super::call_sink::CallSink;
 use super::watch::WatchSink;
 
 /// The result that the entity gets.

@@ -196,7 +196,7 @@ fn render_call(call: &CallInfo, longest_ms: u64, is_open: bool) -> Markup {
                 span { span class={ "tag " (class) } { (call.describe_status()) } }
                 span.took { (call.describe_duration()) meter max=(longest_ms) value=(call.took_ms) aria-hidden="true" {} }
             }
-            @if !call.detail.is_empty() { p.said { (call.detail) } }
+            @if !call.detail.is_empty() { p.cause { (call.detail) } }
             @if call.is_batched { p.quiet { "It was sent in a batch. This is the request that it would have been alone." } }
             div.exchange {
                 @if let Some(request) = &call.request { (render_message("Request", request)) }
