@@ -13,7 +13,7 @@ from test_sync import ANNA, ENV, FAKES
 from trials import Scene, flatten
 
 from tests.kit.node import find_port
-from tests.systems.real import odoo, tryton, vendure
+from tests.systems.real import odoo, staff, tryton, vendure
 from tests.systems.real.proxy import name_write
 
 COUNT = 24
@@ -53,7 +53,8 @@ class Sync(Scene):
 
     def open(self):
         url, env = self.start_system()
-        company = {"systems": {self.package: {}}, "uses": {f"{self.kind}-sync": {}}}
+        settings = {"item_category": "USt 19 %"} if self.package == "tryton" else {}
+        company = {"systems": {self.package: {"settings": settings}}, "uses": {f"{self.kind}-sync": {}}}
         integration = self.write_integration(company, {self.package: url}, env | {"ERP_URL": self.serve(self.erp.handle)})
         folder = integration.folder
         self.poll_rarely(integration, self.source)
@@ -129,6 +130,8 @@ class RealSync(Sync):
         self.callback(program.stop)
         program.install(*[port] * (self.package == "vendure"))
         program.start(port)
+        # The staff gives the connector's user the rights for a sync.
+        {"tryton": staff.TrytonStaff, "odoo": staff.OdooStaff, "vendure": staff.VendureStaff}[self.package](program)
         self.writes = []
 
         def handle(request):
