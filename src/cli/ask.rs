@@ -7,7 +7,7 @@ use syncline_api::{
     self as api, DecideRequest, InterventionRequest, MessageOutcome, Page, PauseRequest, TriageRequest,
 };
 
-use super::client::{Client, NodeOptions};
+use super::client::{Client, NodeOptions, split_id};
 use super::output::Printer;
 use super::{CliError, add, bulk, calls, eval, import, inbox, show, triage, trial, verify};
 
@@ -664,12 +664,6 @@ pub(super) async fn find_exception(client: &Client, id: &str) -> Result<(api::Ex
         CliError::general(format!("there is no open exception {id}")).fix("see `syncline exceptions list`")
     })?;
     Ok((found, entity.seq))
-}
-
-pub(super) fn split_id(id: &str) -> Result<(&str, &str), CliError> {
-    id.split_once('/').ok_or_else(|| {
-        CliError::input(format!("`{id}` is not a full id")).fix("write kind/key, e.g. order/SO-1001")
-    })
 }
 
 fn parse_json(text: &str) -> Result<Box<RawValue>, CliError> {

@@ -5,8 +5,7 @@ use std::fmt::Write as _;
 use syncline_api::{CallKeeping, CallMessage, KeepCallsRequest, RecordCalls, RevealCallsRequest};
 
 use super::CliError;
-use super::ask::split_id;
-use super::client::{Client, NodeOptions};
+use super::client::{Client, NodeOptions, split_id};
 use super::output::Printer;
 use super::paint::Style;
 use super::show::{format_time, render_call};

@@ -5,8 +5,7 @@ use std::path::PathBuf;
 
 use syncline_api::RecordedCase;
 
-use super::ask::split_id;
-use super::client::{Client, NodeOptions};
+use super::client::{Client, NodeOptions, split_id};
 use super::output::{Printer, wrap};
 use super::{CliError, config_dir};
 

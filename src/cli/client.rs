@@ -389,3 +389,10 @@ fn to_failure(status: StatusCode, body: &[u8]) -> CliError {
         _ => CliError::Refused(why),
     }
 }
+
+/// Splits the id of an entity into the two parts of its address in the API.
+pub(super) fn split_id(id: &str) -> Result<(&str, &str), CliError> {
+    id.split_once('/').ok_or_else(|| {
+        CliError::input(format!("`{id}` is not a full id")).fix("write kind/key, e.g. order/SO-1001")
+    })
+}

@@ -8,8 +8,7 @@ use syncline_actors::value::Value;
 use syncline_api::{Diagnosis, EvalRequest, EvaluatedPart, Evaluation};
 use syncline_base::clock::{Clock as _, SystemClock};
 
-use super::ask::split_id;
-use super::client::{Client, NodeOptions};
+use super::client::{Client, NodeOptions, split_id};
 use super::output::{Printer, quote_for_shell, wrap};
 use super::paint::Style;
 use super::{CliError, config_dir, diff, json};

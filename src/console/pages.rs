@@ -44,6 +44,7 @@ mod statements;
 mod sync;
 mod systems;
 mod titles;
+mod version_offer;
 mod visitor;
 mod waiting;
 mod watch;
@@ -195,7 +196,9 @@ async fn show_exception(
     let open = open
         .ok_or_else(|| HttpProblem::not_found(format!("{exception} is not open: it has been dealt with")))?;
     let mapping = mappings::render_offer(&visitor, &backend, &exception).await;
-    let newest = debug::newest::render_offer(&visitor, &backend, Some(open), "").await;
+    let newest =
+        version_offer::render_offer(&*backend.operate, (&visitor.who, visitor.may_decide), Some(open), "")
+            .await;
     let offer = html! { (mapping) (newest) };
     let content =
         decide::render_page(&entity, (open, &offer), visitor.may_decide, (&SubmittedValues::default(), None));
@@ -295,7 +298,9 @@ async fn show_entity(
     let shown = (&overview, &timeline);
     let stopping =
         overview.entity.exceptions.iter().min_by_key(|open| (open.class != "mapping", open.class == "late"));
-    let offer = debug::newest::render_offer(&visitor, &backend, stopping, "").await;
+    let offer =
+        version_offer::render_offer(&*backend.operate, (&visitor.who, visitor.may_decide), stopping, "")
+            .await;
     let page = entity::render_page(
         (&backend, &id),
         shown,

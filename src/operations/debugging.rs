@@ -1,5 +1,7 @@
 //! The operations for engineers. They show lines, tables and settings of the integration, so their routes need more than a viewer's role.
 
+use syncline_actors::decision::{Exception, ExceptionClass};
+use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_api::{
     Diagnosis, EvalRequest, Evaluation, MessageOutcome, NewestRetryRequest, OperateDebugging, Principal,
@@ -61,6 +63,13 @@ impl OperationsService {
         });
         done.await.map_err(|error| Refusal::Broken(format!("the evaluation failed: {error}")))
     }
+}
+
+/// Returns the exception that stops an entity: one about an expression if there is one.
+fn find_fault(state: &State) -> Option<&Exception> {
+    let rank =
+        |open: &&Exception| (open.class != ExceptionClass::Mapping, open.class == ExceptionClass::Late);
+    state.exceptions.values().min_by_key(rank)
 }
 
 fn refuse_closed(entity: &EntityId, number: u64) -> Refusal {

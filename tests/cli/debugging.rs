@@ -149,7 +149,13 @@ fn a_stuck_record_is_repaired_in_two_commands_and_nothing_is_sent_twice() {
         &["write `version: 2` in processes/callback.yaml"],
     );
     let applied = office.apply(&fix(copy_with(&[]))).assert_exit_code(0);
-    assert_has(&applied.err, &["syncline exceptions retry --kind callback --class mapping --newest"]);
+    assert_has(
+        &applied.err,
+        &[
+            "(3 running records checked)",
+            "syncline exceptions retry --kind callback --class mapping --newest",
+        ],
+    );
 
     let plain = office.run("olga", &["exceptions", "retry", &first, "--reason", "again"]).assert_exit_code(1);
     assert_has(&plain.err, &["It ran on version 1, and version 2 is newer"]);
@@ -276,6 +282,23 @@ fn an_expression_is_evaluated_on_what_its_caller_may_see() {
 }
 
 #[test]
+fn the_failed_expression_of_a_connector_is_shown_with_the_answer() {
+    let files =
+        copy_with(&[]).with("connectors/desk.yaml", "contact: body.contact}", "contact: body.contact.phone}");
+    let office = Office::start(&files);
+    let dead = office.send("C-1", &json!("Wilma Tessmer"), "dead_letter");
+    // The call is stored beside the record, and may arrive after its outcome.
+    let why = wait_until(|| {
+        let why = office.run("agent", &["eval", "--on", &dead]).out;
+        if why.contains("connectors/desk.yaml:17") { Ok(why) } else { Err(why) }
+    });
+    assert_has(&why, &["body.contact.phone there is no `body.contact.phone`", "phone_number"]);
+    assert!(!why.contains("5550142"), "{why}");
+    let tried = office.run("agent", &["eval", "[status, input.name, body.id]", "--on", &dead, "--json"]);
+    assert_eq!(tried.assert_exit_code(0).json()["result"]["value"], json!([201, "Wilma Tessmer", 7]));
+}
+
+#[test]
 fn an_expression_is_evaluated_on_files_without_a_node() {
     let files = copy_with(&[("a.json", r#"{"phone": "+43 1 555", "total": 10.10}"#), ("b.json", "{")]);
     let (good, bad) =
@@ -350,6 +373,8 @@ async fn the_page_for_engineers_explains_and_repairs_without_scripts() {
     }
     let (_, page) = office.visit("ada", path, None).await;
     let cause = page.split("name=\"cause\" value=\"").nth(1).unwrap().split('"').next().unwrap();
+    let (_, all) = office.visit("ada", &format!("/exceptions/many?cause={cause}"), None).await;
+    assert_has(&all, &["Retry on the newest version"]);
     let form = |version| format!("id={encoded}&reason=fixed&version={version}&cause={cause}");
     for (who, version, said) in
         [("olga", 2, "needs the role admin"), ("ada", 3, "look at it again"), ("ada", 2, "2 decided")]

@@ -60,6 +60,7 @@ def test_an_agent_finds_the_fault_keeps_the_case_and_proves_its_fix(tmp_path: Pa
         node.fetch("POST", "/v1/events", event | {"data": {"mobile": " +49 171 5550142"}}, headers).raise_for_status()
         with connect("--node", node.url, "--config-dir", tmp_path / "work", token=node.tokens["coder"]) as (tools, call):
             assert all(tools[name].annotations.read_only_hint for name in ("diagnose", "evaluate", "write_case", "lint", "test"))
+            assert call("read_calls", entity="lead/L-1")["items"] == []
             found = call("diagnose", entity="lead/L-1")
             assert (found["source"]["file"], found["source"]["line"]) == ("processes/lead.yaml", 11)
             assert call("evaluate", entity="lead/L-1", expression="data.mobile.trim()")["result"]["value"] == "+49 171 5550142"

@@ -93,7 +93,9 @@ impl<'a> MadeUpData<'a> {
     fn learn(&mut self, path: &str, value: &Value, shown: &Value, is_field: bool) {
         match value {
             Value::Map(members) => {
-                for (name, member) in members.iter() {
+                // A masked amount gets other digits, but must stay money.
+                let is_money = MoneyAmount::from_value(value).is_some();
+                for (name, member) in members.iter().filter(|(name, _)| !is_money || *name != "currency") {
                     self.learn_within(name);
                     let path = if path.is_empty() { name.to_string() } else { format!("{path}.{name}") };
                     self.learn(&path, member, shown.get(name).unwrap_or(member), is_field);

@@ -56,8 +56,8 @@ impl<'a> ExpressionSearch<'a> {
         let (problem, quoted) = (self.problem, format!("`{text}`"));
         let is_quoted = problem.match_indices(&quoted).any(|(at, _)| {
             let (before, after) = (&problem[..at], &problem[at + quoted.len()..]);
-            (before.ends_with(": ") || before.ends_with("= "))
-                && (after.starts_with(": ") || after.starts_with(" is "))
+            let is_name = ["field ", "effect "].iter().any(|word| before.ends_with(word));
+            !is_name && (after.starts_with(": ") || after.starts_with(" is "))
         });
         let is_assigned = matches!(self.keys[..], [.., "set" | "keep", field]
             if problem.contains(&format!("field `{}`", field.trim_end_matches('?'))));

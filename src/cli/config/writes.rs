@@ -13,10 +13,11 @@ use syncline_actors::decision::{Change, Effect};
 use syncline_actors::entity::State;
 use syncline_actors::envelope::{Action, Body, Envelope, Intervention, Migration};
 use syncline_actors::id::EntityId;
-use syncline_actors::process::{Process, StateDef};
+use syncline_actors::process::{Catalog, Process, StateDef};
 use syncline_actors::time::Timestamp;
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_connector::contract::OperationDef;
+use syncline_host::parse_stored;
 use syncline_integration::Integration;
 use syncline_integration::packages::switches;
 use tokio::time::Instant;
@@ -108,6 +109,15 @@ impl WriteForecast {
     ) -> Result<(), CliError> {
         let title = both.0.catalog.newest(kind).map_or(kind, |process| &process.title);
         let (progress, until) = (ProgressLine::start("counting writes"), Instant::now() + PATIENCE);
+        // A version whose file was edited in place goes on with its stored text, as on a node.
+        let mut running = both.1.catalog.clone();
+        let versions = both.0.catalog.iter().filter(|process| *process.name == *kind);
+        for gone in versions.filter(|process| both.1.catalog.version(kind, process.version).is_none()) {
+            if let Ok(stored) = parse_stored(&both.1.catalog, (kind, gone.version), &gone.text) {
+                running.add_retired(stored);
+            }
+        }
+        let catalogs = (&both.0.catalog, &running);
         let (mut after, mut checked, mut skipped) = (None::<String>, 0, 0_u64);
         loop {
             let (listed, next) = journals.list(kind, after.as_deref()).await?;
@@ -120,7 +130,7 @@ impl WriteForecast {
                     return Ok(());
                 }
                 let state = read_state(journals, &record.id).await?;
-                let Some(owed) = state.and_then(|state| list_owed_calls(both, &record.id, &state, now))
+                let Some(owed) = state.and_then(|state| list_owed_calls(catalogs, &record.id, &state, now))
                 else {
                     skipped += 1;
                     continue;
@@ -251,13 +261,13 @@ async fn read_state(journals: &JournalOrigin, id: &str) -> Result<Option<State>,
 
 /// Returns the connector and operation of each call that a record would make next under the new files only; `None` if that is not known.
 fn list_owed_calls(
-    (old, new): (&Integration, &Integration),
+    (old, new): (&Catalog, &Catalog),
     id: &str,
     state: &State,
     now: Timestamp,
 ) -> Option<Vec<(String, String)>> {
     let id = EntityId::parse(id).ok()?;
-    let [before, after] = [old, new].map(|one| one.catalog.version(id.kind(), state.version));
+    let [before, after] = [old, new].map(|one| one.version(id.kind(), state.version));
     let (before, after) =
         (list_next_calls(before?, &id, state, now), list_next_calls(after?, &id, state, now));
     let Some(mut owed) = after else { return before.is_none().then(Vec::new) };

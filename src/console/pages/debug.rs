@@ -12,14 +12,15 @@ use syncline_base::problem::HttpProblem;
 use syncline_model::builtin::BUILTIN;
 
 use super::layout::{ErrorPage, HtmlPage};
+use super::version_offer::{self, render_sentence};
 use super::visitor::Visitor;
 use super::words::{entity_path, flow_path, indent};
-use super::{RECORDS, entity, record};
+use super::{RECORDS, calls, entity, record};
 use crate::debugging::find_debugging;
 use crate::extractors::{EntityPath, QueryParams};
 use crate::{Backend, ConsoleState};
 
-pub(super) mod newest;
+mod newest;
 
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new()
@@ -67,10 +68,12 @@ async fn show(
     let record = &overview.entity;
     let open = record.exceptions.iter().find(|open| Some(&open.id) == diagnosis.exception.as_ref());
     let offer = match diagnosis.offer.as_ref().zip(open) {
-        Some(offered) => newest::render_card(&visitor, &backend, offered, &diagnosis.changes, "").await,
+        Some(offered) => {
+            version_offer::render_card(&*backend.operate, &visitor.who, offered, &diagnosis.changes, "").await
+        }
         None => Markup::default(),
     };
-    let calls = super::calls::render_card(&backend, &id, &timeline.items, visitor.may_decide, true).await;
+    let calls = calls::render_card(&backend, &id, &timeline.items, visitor.may_decide, true).await;
     let content = html! {
         (render_tabs(&visitor, &backend, &record.id, true))
         (record::render_heading(&overview))
@@ -108,11 +111,6 @@ async fn download_case(
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
     ];
     Ok((headers, case.text).into_response())
-}
-
-/// Renders a sentence whose names are in backticks.
-fn render_sentence(text: &str) -> Markup {
-    html! { @for (place, piece) in text.split('`').enumerate() { @if place % 2 == 1 { code { (piece) } } @else { (piece) } } }
 }
 
 fn render_cause(record: &EntityInfo, diagnosis: &Diagnosis) -> Markup {

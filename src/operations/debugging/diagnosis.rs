@@ -14,7 +14,7 @@ use syncline_integration::packages::AdviceSubject;
 use syncline_integration::review::compare_texts;
 
 use super::eval::StoredContext;
-use super::refuse_closed;
+use super::{find_fault, refuse_closed};
 use crate::OperationsService;
 
 /// Number of lines that are shown before and after that of an expression.
@@ -25,13 +25,6 @@ const CHANGES_MAX: usize = 12;
 
 /// Maximum length of a line that is shown, in characters.
 const LINE_MAX: usize = 400;
-
-/// Returns the exception that stops an entity: one about an expression if there is one.
-pub(super) fn find_fault(state: &State) -> Option<&Exception> {
-    let rank =
-        |open: &&Exception| (open.class != ExceptionClass::Mapping, open.class == ExceptionClass::Late);
-    state.exceptions.values().min_by_key(rank)
-}
 
 impl OperationsService {
     pub(super) async fn build_diagnosis(
@@ -59,7 +52,7 @@ impl OperationsService {
         if BUILTIN.contains(&id.kind()) && source.is_none() {
             return Ok(found);
         }
-        let mut stored = self.load_context((id, &state), Some(&exception), None, false).await?;
+        let mut stored = self.load_context((id, &state), Some(&exception), None, None).await?;
         let (who, id) = (who.clone(), id.clone());
         self.run_apart(move |service| {
             if let Some((failed, excerpt)) = service.enter_failure((&id, &state), &exception, &mut stored) {
@@ -97,15 +90,9 @@ impl OperationsService {
         let files = self.files.iter().filter(|(name, _)| !name.contains(".test."));
         let mut files = files.map(|(name, text)| (name.as_str(), text.as_str()));
         let found = if id.kind() == QUARANTINE {
-            // A package's source may run under another name than its file gives it.
-            let own = format!("source: {}", state.field("source")?.as_text()?);
-            let is_source = |name: &str| name.starts_with("sources/") || name.contains("/sources/");
-            let (named, others): (Vec<_>, Vec<_>) = files
-                .filter(|(name, _)| is_source(name))
-                .partition(|(_, text)| text.lines().any(|line| line.trim_end() == own));
-            let packaged =
-                others.into_iter().filter(|(name, _)| named.is_empty() && !name.starts_with("sources/"));
-            packaged.chain(named.iter().copied()).find_map(search)
+            select_files(files, "source", state.field("source")?.as_text()?).into_iter().find_map(search)
+        } else if let Some(connector) = &stored.connector {
+            select_files(files, "connector", connector).into_iter().find_map(search)
         } else if exception.class == ExceptionClass::Mapping {
             let process = self.require_process(id, state).ok()?;
             let is_own = |name: &str| {
@@ -137,6 +124,20 @@ impl OperationsService {
         }
         lines
     }
+}
+
+/// Returns the files that may define the source or the connector `name`. One of a package may run under another name than its file has.
+fn select_files<'f>(
+    files: impl Iterator<Item = (&'f str, &'f str)>,
+    key: &str,
+    name: &str,
+) -> Vec<(&'f str, &'f str)> {
+    let (folder, lines) = (format!("{key}s/"), [format!("{key}: {name}"), format!("extends: {name}")]);
+    let is_named = |text: &str| text.lines().any(|line| lines.iter().any(|own| own == line.trim_end()));
+    let (named, mut others): (Vec<_>, Vec<_>) =
+        files.filter(|(file, _)| file.contains(&folder)).partition(|(_, text)| is_named(text));
+    others.retain(|(file, _)| !file.starts_with(&folder));
+    if named.is_empty() { others } else { named }
 }
 
 fn cut_excerpt(file: &str, text: &str, line: u32) -> SourceExcerpt {

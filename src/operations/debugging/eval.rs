@@ -10,13 +10,12 @@ use syncline_actors::process::BUILTIN;
 use syncline_actors::rehearse::eval::{EvalContext, PartValue};
 use syncline_actors::rights::ActionKind;
 use syncline_actors::value::Value;
-use syncline_api::{EvalRequest, EvaluatedPart, Evaluation, Principal, Refusal};
+use syncline_api::{EvalRequest, EvaluatedPart, Evaluation, OperateCalls as _, Principal, Refusal};
 use syncline_base::guard::require_role;
 use syncline_host::QUARANTINE;
 use syncline_ingress::ReplayInput;
 
-use super::diagnosis::find_fault;
-use super::refuse_closed;
+use super::{find_fault, refuse_closed};
 use crate::rights::find_lowest_role;
 use crate::{OperationsService, masking};
 
@@ -31,8 +30,10 @@ pub(super) struct StoredContext {
     pub(super) context: EvalContext,
     /// The message, in words.
     pub(super) about: String,
-    /// Its trigger in the process: its type, or `effect.ok`.
+    /// The key under which its file deals with it: its type, `effect.ok`, or the operation.
     pub(super) trigger: String,
+    /// The connector, if the variables include its answer.
+    pub(super) connector: Option<String>,
 }
 
 impl StoredContext {
@@ -81,7 +82,9 @@ impl OperationsService {
             Some(number) => Some(state.exceptions.get(&number).ok_or_else(|| refuse_closed(&id, number))?),
             None => find_fault(&state).filter(|_| ask.entry.is_none()),
         };
-        let mut stored = self.load_context((&id, &state), exception, ask.entry, ask.reveal.is_some()).await?;
+        let mut stored = self
+            .load_context((&id, &state), exception, ask.entry, ask.reveal.is_some().then_some(who))
+            .await?;
         if let Some(reason) = &ask.reveal {
             let words = format!("evaluated an expression on the unmasked data of {id}");
             self.audit_action(who, ("export", &words), &id.to_string(), reason).await;
@@ -113,7 +116,7 @@ impl OperationsService {
         (id, state): (&EntityId, &State),
         exception: Option<&Exception>,
         entry: Option<u64>,
-        reveals: bool,
+        revealing: Option<&Principal>,
     ) -> Result<StoredContext, Refusal> {
         let mut mask = self.mask();
         let mut found = self.find_masked(&mask, id, state).await;
@@ -132,20 +135,66 @@ impl OperationsService {
             let message = moment.envelope.body.name().to_owned();
             (self.run_apart(move |service| service.enter_moment(moment)).await??, message)
         };
-        if !reveals {
+        if revealing.is_none() {
             for (_, value) in &stored.context.variables {
                 mask.for_message(&message).collect_masked(value, &mut found);
             }
             stored.context.hide(&Redactor::new(&mask, &found), &message);
         }
+        if let Some(exception) = exception {
+            self.add_answer((id, state), exception, revealing, &mut stored).await?;
+        }
         Ok(stored)
+    }
+
+    /// Adds the variables of a connector's expressions, if the exception is about a call whose answer was kept whole as JSON. They are
+    /// masked as on the timeline.
+    async fn add_answer(
+        &self,
+        (id, state): (&EntityId, &State),
+        exception: &Exception,
+        revealing: Option<&Principal>,
+        stored: &mut StoredContext,
+    ) -> Result<(), Refusal> {
+        let parked = state.parked.get(&exception.number);
+        let Some(effect) = parked.filter(|_| exception.class != ExceptionClass::Mapping) else {
+            return Ok(());
+        };
+        let calls = match revealing {
+            Some(who) => self.reveal_calls(who, id).await?,
+            None => self.list_calls(id).await?,
+        };
+        let last = calls.items.into_iter().rfind(|call| call.effect == effect.id.to_string());
+        let Some((call, answer)) = last.and_then(|mut call| call.answer.take().map(|answer| (call, answer)))
+        else {
+            return Ok(());
+        };
+        let body =
+            Value::from_json(answer.body.as_bytes(), answer.body.len()).ok().filter(|_| !answer.is_cut);
+        let Some(body) = body else { return Ok(()) };
+        let mask = self.mask();
+        let input = Redactor::new(&mask, &MaskedValues::of_state(&mask, state)).redact_value(&effect.input);
+        let variables = [
+            ("body", body),
+            ("status", call.status.map_or(Value::Null, |status| Value::Int(status.into()))),
+            (
+                "headers",
+                Value::map(answer.headers.into_iter().map(|(name, value)| (name, Value::from(value)))),
+            ),
+        ];
+        // A step of an operation has an input of its own, which is not kept.
+        let variables = variables.into_iter().chain(call.step.is_none().then_some(("input", input)));
+        stored.context.variables.extend(variables.map(|(name, value)| (name.to_owned(), value)));
+        stored.about = format!("the record, and the answer of `{}` to `{}`", call.connector, call.operation);
+        (stored.trigger, stored.connector) = (call.operation, Some(call.connector));
+        Ok(())
     }
 
     fn enter_moment(&self, moment: StoredMoment) -> Result<StoredContext, Refusal> {
         let StoredMoment { state, envelope, version, follows, about } = moment;
         let process = self.require_process(&envelope.subject, &State { version, ..State::default() })?;
         let context = EvalContext::of_message(process, &state, &envelope, follows);
-        Ok(StoredContext { context, about, trigger: name_trigger(&state, &envelope.body) })
+        Ok(StoredContext { context, about, trigger: name_trigger(&state, &envelope.body), connector: None })
     }
 
     async fn load_present(
@@ -273,7 +322,7 @@ impl OperationsService {
         }
         let tables = self.host().catalog().tables.clone();
         let context = EvalContext { variables, tables, neighbours, status: "".into() };
-        Ok(StoredContext { context, about, trigger: kind })
+        Ok(StoredContext { context, about, trigger: kind, connector: None })
     }
 }
 

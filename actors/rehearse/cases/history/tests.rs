@@ -125,3 +125,16 @@ fn different_values_stay_different_and_an_iban_stays_valid() {
     let number: u128 = format!("{}1314{}", &iban[4..], &iban[2..4]).parse().unwrap();
     assert!(iban.starts_with("DE") && iban != "DE89370400440532013000" && number % 97 == 1, "{iban}");
 }
+
+#[test]
+fn a_masked_amount_stays_money() {
+    let (process, mask, files) = (compile(1, "receipt"), Mask::new(["salary"]), BTreeMap::new());
+    let mut made_up = MadeUpData::new(&process, &mask, &files);
+    for real in
+        [r#"{"salary": {"amount": 54321.50, "currency": "EUR"}}"#, r#"{"salary": "54321.50 EUR"}"#].map(json)
+    {
+        made_up.learn_data("", &real);
+        let made = made_up.replace(&real).to_json();
+        assert!(made.contains("EUR") && !made.contains("54321"), "{made}");
+    }
+}

@@ -16,6 +16,7 @@ use crate::operations::to_problem;
 use crate::pages::decide::{self, ASK, BACK, REASON, SET, SubmittedValues};
 use crate::pages::exceptions::needs_confirmation;
 use crate::pages::layout::{ErrorPage, HtmlPage};
+use crate::pages::version_offer::render_offer;
 use crate::pages::visitor::{Decider, Visitor};
 pub(in crate::pages) use decision::retry_each_on_newest;
 pub(super) use decision::{decide, retry_each};
@@ -50,7 +51,11 @@ pub(super) async fn show(
     let items = inbox.groups.into_iter().flat_map(|group| group.items).take(MANY_MAX);
     let ids = items.map(|exception| exception.id).collect();
     let typed = SubmittedValues::new(vec![(BACK.to_owned(), super::to_address(&query))]);
-    Ok(render(&visitor, &load_members(&backend, &visitor, ids).await?, &typed, None))
+    let members = load_members(&backend, &visitor, ids).await?;
+    let first = members.first().map(|member| &member.exception).filter(|_| query.cause.is_some());
+    let offer =
+        render_offer(&*backend.operate, (&visitor.who, visitor.may_decide), first, typed.get(BACK)).await;
+    Ok(render_with(&visitor, &members, &typed, &offer))
 }
 
 /// `POST /exceptions/many`: the form for the exceptions that are ticked in the list.
@@ -91,13 +96,28 @@ fn render(
     typed: &SubmittedValues,
     problem: Option<&str>,
 ) -> HtmlPage {
+    render_with(
+        visitor,
+        members,
+        typed,
+        &html! { @if let Some(problem) = problem { p.said role="alert" { (problem) } } },
+    )
+}
+
+/// Renders the page with `news` above its form.
+fn render_with(
+    visitor: &Visitor,
+    members: &[ChosenException],
+    typed: &SubmittedValues,
+    news: &Markup,
+) -> HtmlPage {
     let content = html! {
         link rel="stylesheet" href="/inbox.css";
         p.quiet { (render_back_link(typed.get(BACK))) }
         @if members.is_empty() { h1 { "Nothing to decide" } p { "These exceptions have been dealt with." } }
         @else {
             h1 { "One decision for " (format_number(members.len() as u64)) @if members.len() == 1 { " exception" } @else { " exceptions" } }
-            @if let Some(problem) = problem { p.said role="alert" { (problem) } }
+            (news)
             (render_form(members, typed))
         }
     };

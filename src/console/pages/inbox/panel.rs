@@ -9,7 +9,9 @@ use crate::pages::approvals;
 use crate::pages::decide::{self, BACK, SubmittedValues};
 use crate::pages::exceptions::{possible_actions, render_actions};
 use crate::pages::visitor::Visitor;
-use crate::pages::words::{class_help, encode, render_entity_link as entity_link, render_minute, to_words};
+use crate::pages::words::{
+    class_help, encode, entity_path, render_entity_link as entity_link, render_minute, to_words,
+};
 
 /// Renders the panel of the exception `id`. `offer` is that of a newer version, and `address` the filter of the page.
 pub(super) fn render_panel(
@@ -46,6 +48,9 @@ fn render_content(
             p.quiet { "You cannot decide this: " (why) }
         }
         @if let Some(path) = approvals::path(&exception.id) { p { a.button href=(path) { "Approve or reject" } } }
+        @if visitor.may_decide && matches!(&*exception.class, "mapping" | "quarantine") {
+            p { a href={ (entity_path(&entity.id)) "/debug" } { "Why it stopped, for engineers" } }
+        }
         (offer)
         @if visitor.may_decide {
             @if let Some(form) = exception.form.as_ref().filter(|form| !form.choices.is_empty()) { (decide::render_decision(&exception.id, form, &typed, decide::DECIDE)) }
