@@ -110,6 +110,8 @@ pub struct MemberRead {
     pub present: u32,
     /// The kinds of its values.
     pub kinds: ValueKinds,
+    /// True if one of its values is a number with decimals.
+    pub has_decimals: bool,
     /// The first map that lacked it.
     pub lacking: Option<Arc<Entries>>,
     /// The number of its values that are maps, and the first of them.
@@ -296,6 +298,7 @@ impl ReadLog {
                 member.last.1 = Some(text.clone());
             }
             Value::Int(int) => *fingerprint = mix(*fingerprint, int.cast_unsigned()),
+            Value::Decimal(decimal) => member.has_decimals |= decimal.scale() > 0,
             Value::Map(_) | Value::List(_) => self.add_maps((place.0, at), value),
             _ => {}
         }

@@ -12,10 +12,11 @@ use syncline_model::id::EntityId;
 use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
-use crate::fields::FieldLoss;
+use crate::fields::{FieldLoss, WitnessRequest};
 use crate::member::{Deviation, FAMILIAR, KNOWN, MemberShape, PATIENCE};
 use crate::names::{is_similar, is_token};
-use crate::system::{HeldDocument, SystemShapes, SystemState, Visit};
+use crate::stream::Visit;
+use crate::system::{HeldDocument, SystemShapes, SystemState};
 
 /// Without a witness, this many emptied fields in a row are no chance.
 const CLEARED_MAX: u32 = 3;
@@ -42,17 +43,6 @@ struct AbsentMember {
     value: Option<SmolStr>,
 }
 
-/// A field for which other records are to be read.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct WitnessRequest {
-    /// The record that would lose its value.
-    pub record: EntityId,
-    /// The field's path.
-    pub field: SmolStr,
-    /// The way in which it would lose its value.
-    pub loss: FieldLoss,
-}
-
 impl SystemState {
     fn get_member(&self, absent: &AbsentMember) -> &MemberShape {
         &self.streams[&absent.stream].members[absent.at]
@@ -60,9 +50,17 @@ impl SystemState {
 
     /// Returns the member that most likely causes a loss, unless the system has shown `since` that it still sends it. A witness settles a
     /// wrong suspicion at once, so more members are suspected if one `can_witness`.
-    fn find_suspect<'a>(&self, absences: &'a Absences, (loss, field): (FieldLoss, &str), can_witness: bool, since: Timestamp) -> Option<&'a AbsentMember> {
+    fn find_suspect<'a>(
+        &self,
+        absences: &'a Absences,
+        (loss, field): (FieldLoss, &str),
+        can_witness: bool,
+        since: Timestamp,
+    ) -> Option<&'a AbsentMember> {
         let name = field.rsplit('.').next().unwrap_or_default();
-        if self.proven.get(field).is_some_and(|at| *at >= since) || absences.empty.iter().any(|empty| is_similar(empty, name)) {
+        if self.proven.get(field).is_some_and(|at| *at >= since)
+            || absences.empty.iter().any(|empty| is_similar(empty, name))
+        {
             return None;
         }
         let is_namesake = |one: &AbsentMember| one.value.is_none() && is_similar(&one.read.name, name);
@@ -77,7 +75,9 @@ impl SystemState {
                 (FieldLoss::Emptied, true) => is_untried || is_seen(),
                 (FieldLoss::Emptied, false) => absences.empty.is_empty() && is_seen(),
                 (FieldLoss::Shortened, true) => is_seen(),
-                (FieldLoss::Shortened, false) | (FieldLoss::Replaced, true) => one.unbroken >= KNOWN || member.suspicion.is_some(),
+                (FieldLoss::Shortened, false) | (FieldLoss::Replaced, true) => {
+                    one.unbroken >= KNOWN || member.suspicion.is_some()
+                }
                 (FieldLoss::Replaced, false) => one.unbroken >= FAMILIAR,
             }
         };
@@ -91,12 +91,15 @@ impl SystemState {
         let own = self.get_member(absent);
         let had_it = self.streams.values().flat_map(|stream| {
             let namesakes = stream.members.iter().filter(|one| one.name == own.name && one.counts.values > 0);
-            namesakes.filter_map(|one| Some((one.counts.values, stream.members[one.parent].names.as_deref()?)))
+            namesakes
+                .filter_map(|one| Some((one.counts.values, stream.members[one.parent].names.as_deref()?)))
         });
         let names = had_it.max_by_key(|(values, _)| *values).map(|(_, names)| names);
         let map = absent.read.lacking.as_ref()?;
         let others = || map.iter().filter(|(name, _)| is_token(name));
-        let likely = |(name, value): (&SmolStr, _)| own.find_nested(name, value).or_else(|| is_similar(&own.name, name).then(|| name.clone()));
+        let likely = |(name, value): (&SmolStr, _)| {
+            own.find_nested(name, value).or_else(|| is_similar(&own.name, name).then(|| name.clone()))
+        };
         let new: Vec<_> = others().filter(|(name, _)| names.is_some_and(|names| !names.has(name))).collect();
         others().find_map(likely).or_else(|| <[_; 1]>::try_from(new).ok().map(|[(name, _)]| name.clone()))
     }
@@ -116,7 +119,8 @@ impl SystemShapes {
         self.passed.get().filter(|passed| passed.has_master_data)?;
         let mut found = Absences::default();
         let is_absent = |read: &MemberRead| read.present == 0 && read.lacking.is_some() && read.name != ITEMS;
-        let is_unnamed = |read: &MemberRead| !read.values.is_empty() && read.values.iter().all(|one| !one.is_named);
+        let is_unnamed =
+            |read: &MemberRead| !read.values.is_empty() && read.values.iter().all(|one| !one.is_named);
         for document in &log.documents {
             let empty = document.members.iter().filter(|read| read.kinds == ValueKinds::EMPTY);
             found.empty.extend(empty.map(|read| read.name.clone()));
@@ -130,9 +134,19 @@ impl SystemShapes {
                 let Some((at, member)) = at.map(|at| (at, &stream.members[at])) else { continue };
                 let is_novel = is_unnamed(read) && (member.is_always_named() || member.suspicion.is_some());
                 if (is_absent(read) || is_novel) && !member.is_free && !member.is_waived {
-                    let unbroken = if is_novel || member.counts.absent <= member.run.0 { member.counts.values } else { 0 };
+                    let unbroken = if is_novel || member.counts.absent <= member.run.0 {
+                        member.counts.values
+                    } else {
+                        0
+                    };
                     let value = read.values.first().filter(|_| is_novel).map(|one| one.text.clone());
-                    found.members.push(AbsentMember { stream: document.stream.clone(), at, read: read.clone(), unbroken, value });
+                    found.members.push(AbsentMember {
+                        stream: document.stream.clone(),
+                        at,
+                        read: read.clone(),
+                        unbroken,
+                        value,
+                    });
                 }
             }
         }
@@ -154,23 +168,32 @@ impl SystemShapes {
             let successor = state.guess_successor(suspect).filter(|_| suspect.value.is_none());
             let known = state.get_member(suspect).suspicion.as_deref();
             // The field that has made a suspicion firm stays its subject.
-            let firm = known.filter(|one| one.is_firm && one.held_at.is_some()).map(|one| one.deviation.clone());
+            let firm =
+                known.filter(|one| one.is_firm && one.held_at.is_some()).map(|one| one.deviation.clone());
             let is_asked = firm.is_some() || state.witnesses.iter().any(|(known, _)| known.field == *field);
             if let Some(record) = record.filter(|_| !is_asked) {
-                state.witnesses.push((WitnessRequest { record: record.clone(), field: field.clone(), loss: *loss }, None));
+                state.witnesses.push((
+                    WitnessRequest { record: record.clone(), field: field.clone(), loss: *loss },
+                    None,
+                ));
             }
             let stream = state.streams.get_mut(&suspect.stream)?;
             let member = &mut stream.members[suspect.at];
             let is_strict = member.suspicion.as_ref().is_some_and(|known| !known.is_lenient)
-                || (suspect.value.is_none() && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN });
+                || (suspect.value.is_none()
+                    && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN });
             member.run.1 += u32::from(visit.held_since.is_none() && record.is_none());
             let is_firm =
                 member.run.1 >= CLEARED_MAX || member.suspicion.as_ref().is_some_and(|known| known.is_firm);
             if record.is_none() && !is_strict && !is_firm && visit.now.since(since) >= PATIENCE {
                 return None;
             }
-            let value = suspect.value.clone().map(|value| if is_token(&value) { value } else { SmolStr::default() });
-            let deviation = (firm.unwrap_or_else(|| Deviation::Clearing { field: field.clone(), successor, value }), is_firm);
+            let value =
+                suspect.value.clone().map(|value| if is_token(&value) { value } else { SmolStr::default() });
+            let deviation = (
+                firm.unwrap_or_else(|| Deviation::Clearing { field: field.clone(), successor, value }),
+                is_firm,
+            );
             stream.suspect(suspect.at, deviation, &suspect.read, visit.held_since.is_none(), visit);
             stream.members[suspect.at].suspicion.as_mut()?.is_lenient = !is_strict;
             Some(HeldDocument { label: stream.write_label(suspect.at)? })
@@ -183,8 +206,9 @@ impl SystemShapes {
         witnesses.retain(|(request, _)| {
             let mut suspicions =
                 streams.values().flat_map(|one| &one.members).filter_map(|one| one.suspicion.as_ref());
-            suspicions
-                .any(|one| matches!(&one.deviation, Deviation::Clearing { field, .. } if *field == request.field))
+            suspicions.any(
+                |one| matches!(&one.deviation, Deviation::Clearing { field, .. } if *field == request.field),
+            )
         });
         let due =
             witnesses.iter_mut().filter(|(_, asked_at)| asked_at.is_none_or(|at| now.since(at) >= ASK_EVERY));
@@ -199,8 +223,7 @@ impl SystemShapes {
     /// record with a value in it.
     pub fn hear_witnesses(&self, field: &SmolStr, has_field: Option<bool>, asked_at: Timestamp) {
         let state = &mut *self.state.lock();
-        let is_about =
-            |deviation: &Deviation| matches!(deviation, Deviation::Clearing { field: own, .. } if own == field);
+        let is_about = |deviation: &Deviation| matches!(deviation, Deviation::Clearing { field: own, .. } if own == field);
         let mut is_proven = has_field != Some(false);
         for member in state.streams.values_mut().flat_map(|stream| &mut stream.members) {
             let Some(suspicion) = member.suspicion.as_mut().filter(|one| is_about(&one.deviation)) else {

@@ -1,6 +1,7 @@
 //! Compares the fields that a system reports with those that it had.
 
 use syncline_expr::trace::ValueKinds;
+use syncline_model::id::EntityId;
 use syncline_model::value::{SmolStr, Value};
 
 /// The way in which a field loses its value, the gravest first.
@@ -12,6 +13,17 @@ pub enum FieldLoss {
     Shortened,
     /// It becomes another text, or true becomes false. Other values are not compared, since a record keeps them in its own form.
     Replaced,
+}
+
+/// A field for which other records are to be read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct WitnessRequest {
+    /// The record that would lose its value.
+    pub record: EntityId,
+    /// The field's path.
+    pub field: SmolStr,
+    /// The way in which it would lose its value.
+    pub loss: FieldLoss,
 }
 
 fn is_blank(value: &Value) -> bool {
@@ -28,7 +40,9 @@ fn add_losses(path: &str, old: &Value, new: Option<&Value>, losses: &mut Vec<(Fi
         (_, None) => FieldLoss::Emptied,
         (_, Some(new)) if is_blank(new) => FieldLoss::Emptied,
         (Value::Map(entries), Some(new @ Value::Map(_))) => {
-            return entries.iter().for_each(|(name, old)| add_losses(&format!("{path}.{name}"), old, new.get(name), losses));
+            return entries
+                .iter()
+                .for_each(|(name, old)| add_losses(&format!("{path}.{name}"), old, new.get(name), losses));
         }
         (Value::Text(old), Some(Value::Text(new))) if old.trim() == new.trim() => return,
         (Value::Text(old), Some(Value::Text(new))) if old.contains(new.trim()) => FieldLoss::Shortened,

@@ -13,6 +13,7 @@
 
 mod clearing;
 mod fields;
+mod free;
 mod member;
 mod names;
 mod passed;
@@ -21,12 +22,13 @@ mod stored;
 mod stream;
 mod system;
 
-pub use clearing::{Absences, WitnessRequest};
-pub use fields::{FieldLoss, list_losses};
+pub use clearing::Absences;
+pub use fields::{FieldLoss, WitnessRequest, list_losses};
 pub use passed::ProcessReads;
 pub use report::ShapeChange;
+pub use stream::Visit;
 pub use syncline_expr::trace::{ReadLog, note_declared, note_document};
-pub use system::{DocumentDoor, HeldDocument, SystemShapes, Visit};
+pub use system::{DocumentDoor, HeldDocument, SystemShapes};
 
 #[cfg(test)]
 mod tests;

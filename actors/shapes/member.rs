@@ -149,7 +149,7 @@ impl MemberShape {
         match &read.lacking {
             _ if self.is_free || self.counts.present == 0 => None,
             Some(map) if read.present == 0 => self.find_absence(map, siblings),
-            _ => self.find_new_kind(read.kinds).or_else(|| self.find_new_value(read)),
+            _ => self.find_new_kind(read).or_else(|| self.find_new_value(read)),
         }
     }
 
@@ -199,8 +199,8 @@ impl MemberShape {
         kinds.without(known.and(ValueKinds::EMPTY))
     }
 
-    fn find_new_kind(&self, kinds: ValueKinds) -> Option<(Deviation, bool)> {
-        let new = self.find_unknown_kinds(kinds);
+    fn find_new_kind(&self, read: &MemberRead) -> Option<(Deviation, bool)> {
+        let (kinds, new) = (read.kinds, self.find_unknown_kinds(read.kinds));
         // A list that has both kinds shows by itself that the member varies.
         if self.counts.typed < TYPED
             || new == ValueKinds::default()
@@ -208,10 +208,10 @@ impl MemberShape {
         {
             return None;
         }
-        // `"12.50"` and `1250` can both be read as money.
+        // `"12.50"` and `1250` can both be read as money. `12.50` is no such danger, and some systems echo the type that they were given.
         let is_amount = self.kinds.and(new).without(ValueKinds::EMPTY)
             == ValueKinds::NUMBER.and(ValueKinds::NUMERIC_TEXT);
-        Some((Deviation::Retyped { kinds: new }, is_amount))
+        Some((Deviation::Retyped { kinds: new }, is_amount && !read.has_decimals))
     }
 
     /// Returns true if the mapping has named all its values, except those of the present run.

@@ -6,8 +6,6 @@ use syncline_expr::Expr;
 use syncline_expr::trace::{note_path, note_reader};
 use syncline_model::value::Value;
 
-use crate::system::SystemShapes;
-
 /// The paths that processes read, by process and by message or effect.
 #[derive(Debug, Default)]
 pub struct ProcessReads {
@@ -43,16 +41,15 @@ impl ProcessReads {
 
     /// Adds the fields that a sync takes from the member `record`.
     pub fn add_record<'f>(&mut self, place: (&str, &str), fields: impl Iterator<Item = &'f str>) {
-        let read = |field: &str| ProcessRead { path: vec!["record".to_owned(), field.to_owned()], reader: None };
+        let read =
+            |field: &str| ProcessRead { path: vec!["record".to_owned(), field.to_owned()], reader: None };
         self.find_or_add(place).extend(fields.map(read));
     }
-}
 
-impl SystemShapes {
-    /// Notes the members that a process will read of a message's data or an effect's result. Call it while a log is kept.
-    pub fn note_passed(&self, process: &str, name: &str, value: &Value) {
-        let reads = self.passed.get().and_then(|passed| passed.paths.get(process)?.get(name));
-        for ProcessRead { path, reader } in reads.into_iter().flatten() {
+    pub(crate) fn note(&self, process: &str, name: &str, value: &Value) {
+        for ProcessRead { path, reader } in
+            self.paths.get(process).and_then(|all| all.get(name)).into_iter().flatten()
+        {
             note_path(value, path, || reader.iter().for_each(note_reader));
         }
     }

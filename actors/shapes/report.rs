@@ -82,9 +82,14 @@ impl StreamShape {
     pub(crate) fn write_label(&self, at: usize) -> Option<String> {
         let MemberShape { name, suspicion, .. } = &self.members[at];
         Some(match &suspicion.as_ref()?.deviation {
-            Deviation::Missing { .. } | Deviation::Clearing { value: None, .. } => format!("`{name}` is missing"),
+            Deviation::Missing { .. } | Deviation::Clearing { value: None, .. } => {
+                format!("`{name}` is missing")
+            }
             Deviation::Retyped { kinds } => format!("`{name}` is {} now", describe_kinds(*kinds)),
-            Deviation::NewValue { shown: Some(value), .. } | Deviation::Clearing { value: Some(value), .. } if !value.is_empty() => {
+            Deviation::NewValue { shown: Some(value), .. }
+            | Deviation::Clearing { value: Some(value), .. }
+                if !value.is_empty() =>
+            {
                 format!("`{name}` has the new value `{value}`")
             }
             Deviation::NewValue { .. } | Deviation::Clearing { .. } => format!("`{name}` has a new value"),
@@ -118,7 +123,8 @@ impl SystemShapes {
                     continue;
                 };
                 let (kind, more) = match &suspicion.deviation {
-                    Deviation::Missing { successor: Some(path) } | Deviation::Clearing { successor: Some(path), .. } => {
+                    Deviation::Missing { successor: Some(path) }
+                    | Deviation::Clearing { successor: Some(path), .. } => {
                         ("missing_field", format!("; it is probably `{path}` now"))
                     }
                     Deviation::Missing { .. } => ("missing_field", String::new()),

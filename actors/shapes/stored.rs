@@ -42,7 +42,14 @@ impl Suspicion {
             ("kind", Value::from(kind)),
             ("number", Value::Int(number)),
             ("text", text),
-            ("value", if let Deviation::Clearing { value: Some(value), .. } = &self.deviation { Value::Text(value.clone()) } else { Value::Null }),
+            (
+                "value",
+                if let Deviation::Clearing { value: Some(value), .. } = &self.deviation {
+                    Value::Text(value.clone())
+                } else {
+                    Value::Null
+                },
+            ),
             ("successor", self.deviation.successor().cloned().map_or(Value::Null, Value::Text)),
             ("since", Value::Int(self.since.0)),
             ("is_firm", Value::Bool(self.is_firm)),

@@ -4,9 +4,9 @@ use syncline_expr::trace::{DocumentReads, HashedMap, ITEMS, MemberRead, ValueKin
 use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
+use crate::free::FreeMembers;
 use crate::member::{Deviation, MemberShape, Siblings, Suspicion, TYPED, USUAL, hash_value};
 use crate::names::is_token;
-use crate::system::{FreeMembers, Visit};
 
 /// Maximum number of members of a stream. Their names come from the integration's files, so only those can reach it.
 const MEMBERS_MAX: usize = 1024;
@@ -19,6 +19,17 @@ const NEW_VALUES_MAX: usize = 16;
 
 /// After the first documents, the names of all members are learnt from one in so many.
 const NAMES_EVERY: u32 = 32;
+
+/// The circumstances in which a document is judged.
+#[derive(Debug, Clone, Copy)]
+pub struct Visit {
+    /// The time.
+    pub now: Timestamp,
+    /// The time since which the document, or the call that has brought it, is held.
+    pub held_since: Option<Timestamp>,
+    /// False if its mapping has failed. Nothing is learnt from it then.
+    pub is_mapped: bool,
+}
 
 #[derive(Debug)]
 pub(crate) struct StreamShape {
@@ -97,7 +108,9 @@ impl StreamShape {
         let is_continued = document.members[0].is_counted;
         // Some answers are always the same, and their types are learnt all the same.
         let is_young = self.members[0].counts.present < TYPED;
-        let is_new = (is_continued || is_young || std::mem::replace(slot, document.fingerprint) != document.fingerprint)
+        let is_new = (is_continued
+            || is_young
+            || std::mem::replace(slot, document.fingerprint) != document.fingerprint)
             && visit.held_since.is_none();
         let mut verdict = StreamVerdict::default();
         let reads = || document.members.iter().zip(&places).filter_map(|(read, at)| Some((read, (*at)?)));
@@ -139,7 +152,8 @@ impl StreamShape {
     fn forget_mended(&mut self, now: Timestamp) {
         for member in &mut self.members {
             let is_mended = |one: &mut Box<Suspicion>| {
-                one.held_at.is_none() && matches!(one.deviation, Deviation::Missing { .. } | Deviation::NewValue { .. })
+                one.held_at.is_none()
+                    && matches!(one.deviation, Deviation::Missing { .. } | Deviation::NewValue { .. })
             };
             if member.suspicion.take_if(is_mended).is_some() {
                 (member.settled_at, self.is_dirty) = (now, true);

@@ -9,12 +9,13 @@ use parking_lot::Mutex;
 use syncline_expr::trace::{DocumentReads, ITEMS, ReadLog};
 use syncline_model::document::Item;
 use syncline_model::time::Timestamp;
-use syncline_model::value::SmolStr;
+use syncline_model::value::{SmolStr, Value};
 
-use crate::clearing::WitnessRequest;
+use crate::fields::WitnessRequest;
+use crate::free::FreeMembers;
 use crate::member::{Deviation, FAMILIAR, MemberShape};
 use crate::passed::ProcessReads;
-use crate::stream::StreamShape;
+use crate::stream::{StreamShape, Visit};
 
 /// Maximum number of streams of a system. Their names come from the integration's files.
 const STREAMS_MAX: usize = 2048;
@@ -40,51 +41,6 @@ impl DocumentDoor {
             Self::Answers => "answers",
         }
     }
-}
-
-/// The members that a system's file lists under `may_change`.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct FreeMembers {
-    is_all: bool,
-    /// The ends of their paths.
-    ends: Vec<String>,
-}
-
-impl FreeMembers {
-    pub(crate) fn has(&self, path: &str) -> bool {
-        let is_end = |end: &String| {
-            path.strip_suffix(end.as_str()).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
-        };
-        self.ends.iter().any(is_end)
-    }
-
-    fn parse(item: &Item<'_>) -> Self {
-        if item.node().as_list().is_none() {
-            let is_all = item.text().is_some_and(|text| text.value == "all");
-            if !is_all {
-                item.refuse(
-                    "`may_change` is a list of members, or `all`",
-                    "write `may_change: [phone, address.city]`",
-                );
-            }
-            return Self { is_all, ends: Vec::new() };
-        }
-        let ends = item.list().unwrap_or_default();
-        let ends =
-            ends.iter().filter_map(Item::text).map(|end| end.value.trim_start_matches("body.").to_owned());
-        Self { is_all: false, ends: ends.collect() }
-    }
-}
-
-/// The circumstances in which a document is judged.
-#[derive(Debug, Clone, Copy)]
-pub struct Visit {
-    /// The time.
-    pub now: Timestamp,
-    /// The time since which the document, or the call that has brought it, is held.
-    pub held_since: Option<Timestamp>,
-    /// False if its mapping has failed. Nothing is learnt from it then.
-    pub is_mapped: bool,
 }
 
 /// The reason why a document is held.
@@ -127,11 +83,21 @@ impl SystemState {
             if own.counts.present >= FAMILIAR || own.counts.absent > own.run.0 || own.settled_at.0 > 0 {
                 continue;
             }
-            let listings = self.streams.iter().filter(|(name, _)| find_operation(name) == *list).map(|(_, one)| &one.members);
-            let namesakes = listings.flat_map(|all| all.iter().filter(|one| one.name == own.name).map(move |one| (one, &all[one.parent])));
+            let listings = self
+                .streams
+                .iter()
+                .filter(|(name, _)| find_operation(name) == *list)
+                .map(|(_, one)| &one.members);
+            let namesakes = listings.flat_map(|all| {
+                all.iter().filter(|one| one.name == own.name).map(move |one| (one, &all[one.parent]))
+            });
             let namesakes = namesakes.filter(|(_, parent)| parent.name == *around || parent.name == ITEMS);
-            let best = namesakes.filter(|(one, _)| one.counts.values > own.counts.values).max_by_key(|(one, _)| one.counts.values);
-            let Some((known, names)) = best.map(|(one, parent)| (one.clone(), parent.names.clone())) else { continue };
+            let best = namesakes
+                .filter(|(one, _)| one.counts.values > own.counts.values)
+                .max_by_key(|(one, _)| one.counts.values);
+            let Some((known, names)) = best.map(|(one, parent)| (one.clone(), parent.names.clone())) else {
+                continue;
+            };
             let members = &mut self.streams.get_mut(&document.stream)?.members;
             let own = &mut members[at];
             (own.counts, own.kinds, own.values) = (known.counts, known.kinds.and(own.kinds), known.values);
@@ -212,6 +178,11 @@ impl SystemShapes {
         self.passed.get().is_some()
     }
 
+    /// Notes the members that a process will read of a message's data or an effect's result. Call it while a log is kept.
+    pub fn note_passed(&self, process: &str, name: &str, value: &Value) {
+        self.passed.get().into_iter().for_each(|passed| passed.note(process, name, value));
+    }
+
     /// Compares what was read since the last time with the shapes. Returns why the documents must wait, or else learns from them.
     pub fn judge(&self, log: &mut ReadLog, visit: Visit) -> Option<HeldDocument> {
         let mut held = None;
@@ -233,17 +204,30 @@ impl SystemShapes {
     /// Returns why a call waits whose mapping has failed with `problem`, if it lacks a member that every answer so far had. Few
     /// answers are enough if the problem names the member.
     pub fn judge_failure(&self, log: &ReadLog, problem: &str, visit: Visit) -> Option<HeldDocument> {
-        let path = problem.split_once("there is no `").and_then(|(_, rest)| rest.split('`').next()).unwrap_or_default();
+        let path = problem
+            .split_once("there is no `")
+            .and_then(|(_, rest)| rest.split('`').next())
+            .unwrap_or_default();
         let mut state = self.state.lock();
         log.documents.iter().rev().find_map(|document| {
             let stream = state.find_stream(&document.stream)?;
-            let (read, at) = document.members.iter().zip(stream.locate(document, &self.free)).find_map(|(read, at)| {
-                let member = &stream.members[at?];
-                let is_usual = member.counts.present > 0 && member.counts.absent == 0 && !member.is_free;
-                let is_cause = read.present == 0 && read.lacking.is_some() && (member.counts.values >= FAMILIAR || path.split('.').any(|name| name == read.name));
-                (is_usual && is_cause).then_some((read, at?))
-            })?;
-            stream.suspect(at, (Deviation::Missing { successor: None }, false), read, visit.held_since.is_none(), visit);
+            let (read, at) =
+                document.members.iter().zip(stream.locate(document, &self.free)).find_map(|(read, at)| {
+                    let member = &stream.members[at?];
+                    let is_usual = member.counts.present > 0 && member.counts.absent == 0 && !member.is_free;
+                    let is_cause = read.present == 0
+                        && read.lacking.is_some()
+                        && (member.counts.values >= FAMILIAR
+                            || path.split('.').any(|name| name == read.name));
+                    (is_usual && is_cause).then_some((read, at?))
+                })?;
+            stream.suspect(
+                at,
+                (Deviation::Missing { successor: None }, false),
+                read,
+                visit.held_since.is_none(),
+                visit,
+            );
             Some(HeldDocument { label: stream.write_label(at)? })
         })
     }

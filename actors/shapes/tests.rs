@@ -31,10 +31,13 @@ impl System {
     fn with_file(mapping: &str, file: &str) -> Self {
         let reader = Reader::default();
         let node = reader.read("system.yaml", file).unwrap();
-        let shapes =
-            SystemShapes::parse(Item::root(&node, &reader).fields().unwrap().optional("may_change").as_ref(), DocumentDoor::Answers);
+        let shapes = SystemShapes::parse(
+            Item::root(&node, &reader).fields().unwrap().optional("may_change").as_ref(),
+            DocumentDoor::Answers,
+        );
         assert!(reader.into_problems().is_empty());
-        let (mut passed, reader) = (ProcessReads::default(), Expr::compile("data.whole.fax", &Names::new(["data"])).unwrap());
+        let (mut passed, reader) =
+            (ProcessReads::default(), Expr::compile("data.whole.fax", &Names::new(["data"])).unwrap());
         passed.add_expressions(("customer", "seen"), "data", &[reader]);
         passed.has_master_data = true;
         passed.listed_by.insert("get".to_owned(), "list".to_owned());
@@ -62,7 +65,10 @@ impl System {
         );
         let mapped = log.trace(Some("get".into()), || {
             note_document(&body);
-            self.mapping.eval(&Scope::new().with("body", &body)).ok().inspect(|data| self.shapes.note_passed("customer", "seen", data))
+            self.mapping
+                .eval(&Scope::new().with("body", &body))
+                .ok()
+                .inspect(|data| self.shapes.note_passed("customer", "seen", data))
         });
         (log, mapped)
     }
@@ -160,6 +166,13 @@ fn of_a_document_that_is_passed_on_whole_the_members_count_that_its_process_read
 fn one_record_that_comes_again_and_again_makes_no_member_usual() {
     let mut system = System::new("[body.status, default(body.phone, null)]").learn(300, USUAL);
     assert_eq!(system.send(r#""status": "open""#), None);
+}
+
+#[test]
+fn a_system_that_echoes_an_amount_as_it_was_given_is_no_change() {
+    let (mut system, echo) = (System::new(CUSTOMER).learn(20, USUAL), USUAL.replace(r#""12.50""#, "12.50"));
+    assert!(system.send(&echo).is_some() && system.list_due().is_empty());
+    assert_eq!((system.send(USUAL), system.send(&echo)), (None, None));
 }
 
 #[test]
@@ -289,7 +302,8 @@ fn a_member_that_would_empty_a_field_has_its_successor_named_without_any_history
 
 #[test]
 fn a_witness_is_asked_about_a_part_of_a_text_and_about_an_unknown_value() {
-    let mapping = "{'id': body.id, 'phone': body.kind == 'fixed' ? default(body.area, '') + body.line : 'none'}";
+    let mapping =
+        "{'id': body.id, 'phone': body.kind == 'fixed' ? default(body.area, '') + body.line : 'none'}";
     let usual = r#""kind": "fixed", "area": "+49 40", "line": " 1""#;
     let changes = [
         (r#""area": "+49 40", "#, "", FieldLoss::Shortened, "`area` is missing"),
@@ -297,7 +311,9 @@ fn a_witness_is_asked_about_a_part_of_a_text_and_about_an_unknown_value() {
     ];
     for (old, new, loss, label) in changes {
         let mut system = System::new(mapping).learn(5, usual);
-        (0..2).for_each(|_| assert_eq!(system.sync(&usual.replace(old, new), true, None).as_deref(), Some(label)));
+        (0..2).for_each(|_| {
+            assert_eq!(system.sync(&usual.replace(old, new), true, None).as_deref(), Some(label))
+        });
         assert_eq!(system.shapes.take_witness_requests(system.now)[0].loss, loss);
         assert_eq!(system.sync(&usual.replace(" 1", " 2"), true, None), None);
     }
@@ -313,16 +329,23 @@ fn a_reading_knows_what_the_listing_has_learnt() {
         note_document(&body);
         list.eval(&Scope::new().with("all", &body)).unwrap()
     });
-    assert_eq!(system.shapes.judge(&mut log, Visit { now: system.now, held_since: None, is_mapped: true }), None);
+    assert_eq!(
+        system.shapes.judge(&mut log, Visit { now: system.now, held_since: None, is_mapped: true }),
+        None
+    );
     assert_eq!(system.send(&USUAL.replace(r#""paid""#, "{\"is\": 1}")).unwrap(), "`status` is a map now");
 }
 
 #[test]
 fn a_call_waits_for_a_member_without_which_its_mapping_fails() {
     let mut system = System::new(CUSTOMER).learn(1, USUAL);
-    let ((log, _), visit) = (system.trace(r#""phone": "1""#), Visit { now: system.now, held_since: None, is_mapped: false });
+    let ((log, _), visit) =
+        (system.trace(r#""phone": "1""#), Visit { now: system.now, held_since: None, is_mapped: false });
     assert_eq!(system.shapes.judge_failure(&log, "the order is locked", visit), None);
-    assert_eq!(system.shapes.judge_failure(&log, "there is no `body.status`", visit).unwrap().label, "`status` is missing");
+    assert_eq!(
+        system.shapes.judge_failure(&log, "there is no `body.status`", visit).unwrap().label,
+        "`status` is missing"
+    );
 }
 
 #[test]

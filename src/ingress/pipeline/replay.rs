@@ -23,9 +23,10 @@ use super::gate::{ReceivedMessage, check_and_map};
 use super::receiver::SourceReceiver;
 use super::rejected::describe_unheard;
 use super::reused_id::split_id;
-use super::shapes::watch_mapping;
+use super::shapes::{read_fields, watch_mapping};
 use crate::Ingress;
 use crate::identify::{ListElement, MessageIdentity, RawMessage};
+use crate::source::SourceDef;
 
 /// A quarantined message.
 #[derive(Debug)]
@@ -204,6 +205,30 @@ impl Ingress {
             replies.push((envelope.subject, reply));
         }
         rejected.map_or(Ok(replies), |why| Err(ReplayError::Rejected(why)))
+    }
+
+    /// Returns true if a later message about a record of master data has said all that this one says.
+    ///
+    /// # Errors
+    /// If there is a later one that has not: only a person knows what holds then.
+    async fn is_superseded(&self, source: &SourceDef, message: &Envelope) -> Result<bool, ReplayError> {
+        if self.messages.read_copy(&message.subject, &source.name).await?.is_none() {
+            return Ok(false);
+        }
+        let Some(later) = self.messages.find_later(&message.subject, &message.source, message.at).await?
+        else {
+            return Ok(false);
+        };
+        let (own, later) = (read_fields(message), read_fields(&later));
+        let said: Vec<_> =
+            own.as_map().into_iter().flatten().map(|(name, _)| later.get(name).is_some()).collect();
+        match (!said.contains(&false), said.contains(&true)) {
+            (false, true) => Err(ReplayError::Rejected(format!(
+                "a later message has changed {} while this one waited; retry this one if it still holds, or resolve it",
+                message.subject
+            ))),
+            (all, any) => Ok(all && any),
+        }
     }
 
     /// Delivers a message that may have been rejected before. An id keeps its first answer, so each attempt is named after the record that

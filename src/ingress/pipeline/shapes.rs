@@ -10,8 +10,8 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 use syncline_shapes::{Absences, HeldDocument, ReadLog, Visit, list_losses};
 
+use crate::Ingress;
 use crate::source::SourceDef;
-use crate::{Ingress, ReplayError};
 
 /// The class of such messages in quarantine.
 pub const CHANGED: &str = "changed";
@@ -64,38 +64,10 @@ impl Ingress {
             .judge_clearing(absences, &cleared, None, visit)
             .map(|held| describe_hold(source, &held)))
     }
-
-    /// Returns true if a later message about a record of master data has said all that this one says.
-    ///
-    /// # Errors
-    /// If there is a later one that has not: only a person knows what holds then.
-    pub(super) async fn is_superseded(
-        &self,
-        source: &SourceDef,
-        message: &Envelope,
-    ) -> Result<bool, ReplayError> {
-        if self.messages.read_copy(&message.subject, &source.name).await?.is_none() {
-            return Ok(false);
-        }
-        let Some(later) = self.messages.find_later(&message.subject, &message.source, message.at).await?
-        else {
-            return Ok(false);
-        };
-        let (own, later) = (read_fields(message), read_fields(&later));
-        let said: Vec<_> =
-            own.as_map().into_iter().flatten().map(|(name, _)| later.get(name).is_some()).collect();
-        match (!said.contains(&false), said.contains(&true)) {
-            (false, true) => Err(ReplayError::Rejected(format!(
-                "a later message has changed {} while this one waited; retry this one if it still holds, or resolve it",
-                message.subject
-            ))),
-            (all, any) => Ok(all && any),
-        }
-    }
 }
 
 /// Returns the members of a message that may become fields, also if it goes through a cross-reference.
-fn read_fields(message: &Envelope) -> Value {
+pub(super) fn read_fields(message: &Envelope) -> Value {
     let data = message.body.data().unwrap_or(&Value::Null);
     let letter = Letter::from_value(data).ok().filter(|letter| letter.to == message.subject);
     let data = letter.as_ref().and_then(|letter| letter.body.data()).unwrap_or(data);
