@@ -339,7 +339,7 @@ pub(super) fn render_drift(report: &DriftReport, out: Printer) -> String {
     });
     let mut rendered =
         out.render_table(&["message", "difference", "field", "seen", "held", "waiting", "entities"], rows);
-    let is_change = |kind: &str| matches!(kind, "missing_field" | "type_change" | "new_enum_value");
+    let is_change = |kind: &str| matches!(kind, "missing_field" | "type_change" | "new_enum_value" | "other");
     let changes = report.items.iter().filter(|item| is_change(&item.kind));
     let sentences: std::collections::BTreeSet<_> =
         changes.map(|item| format!("{}: {}", item.source, item.said)).collect();

@@ -16,6 +16,7 @@ mod parse;
 mod reconcile;
 mod repeat;
 mod sharing;
+pub(crate) mod signature;
 mod steps;
 pub(crate) mod template;
 mod usage;
@@ -42,7 +43,7 @@ use syncline_model::value::Value;
 use crate::api_end::ApiVersion;
 pub use crate::auth::CredentialStyle;
 #[doc(hidden)]
-pub use crate::auth::hmac::HmacRule;
+pub use signature::HmacRule;
 pub use crate::auth::jwt::JwtAlgorithm;
 pub use crate::auth::oauth1::OauthHash;
 pub use crate::auth::session::{LASTS_DEFAULT, SessionRule};

@@ -8,7 +8,8 @@ use syncline_model::value::Value;
 
 use crate::auth::aws::AwsSigner;
 use crate::auth::connection::PersonGrant;
-use crate::auth::hmac::{HmacRule, HmacSigner};
+use crate::auth::hmac::HmacSigner;
+use crate::contract::HmacRule;
 use crate::auth::jwt::AssertionSigner;
 use crate::auth::login::{Login, SshCredentials};
 use crate::auth::oauth1::OauthSigner;

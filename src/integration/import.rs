@@ -5,9 +5,11 @@
 
 mod answer;
 mod cases;
+mod content;
 mod media;
 mod objects;
 mod paging;
+mod parts;
 mod request;
 mod schema;
 mod security;

@@ -410,6 +410,9 @@ impl api::Operate for OperationsService {
                 .into_iter()
                 .for_each(|change| report.add_change(name, change));
         }
+        let kind = Some(syncline_model::builtin::SYSTEM_CHANGE);
+        let open = paging::for_each_exception(&*self.journal, kind, |row| report.add_elsewhere(row));
+        open.await.map_err(|error| store_refusal(&error))?;
         let mut items = report.into_items();
         items.retain(|drift| self.sees_source(&drift.source));
         Ok(api::DriftReport { node: self.host().node().to_string(), items })

@@ -9,7 +9,8 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 use super::ApiOperation;
-use super::answer::{AnswerContent, EMBEDDED, USUAL};
+use super::answer::USUAL;
+use super::content::{AnswerContent, EMBEDDED};
 use super::request::WrittenOperation;
 use super::schema::{ApiSchemas, Property, write_object};
 

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use syncline_model::document::{YamlKind, YamlNode};
 
-use super::answer::AnswerContent;
+use super::content::AnswerContent;
 use super::schema::ApiSchemas;
 use super::writer::{quote, to_name, write_scalar};
 

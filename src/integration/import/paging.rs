@@ -2,8 +2,8 @@
 
 use syncline_model::document::YamlNode;
 
-use super::answer::AnswerContent;
-use super::request::Parameter;
+use super::content::AnswerContent;
+use super::parts::Parameter;
 use super::schema::{ApiSchemas, read_bound};
 use super::writer::{to_name, write_member};
 

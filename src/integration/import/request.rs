@@ -5,39 +5,23 @@ use std::fmt::Write as _;
 use syncline_model::document::{YamlKey, YamlNode};
 
 use super::ApiOperation;
-use super::answer::{AnswerContent, choose_result, find_answer, write_outcomes};
+use super::answer::{choose_result, find_answer, write_outcomes};
+use super::content::AnswerContent;
+use super::parts::{Parameter, RequestBody, choose_content};
 use super::media::{
-    choose_answer, choose_listed, find_element, is_xml, needs_header, rank, to_answer_format,
+    choose_answer, choose_listed, find_element, is_xml, needs_header, to_answer_format,
 };
 use super::objects::ObjectWriter;
 use super::paging::{CURSOR, Paging};
 use super::schema::{ApiSchemas, Property, read_bound, write_object};
 use super::soap::SoapCall;
-use super::writer::{quote, to_name, write_comment, write_member, write_scalar};
+use super::writer::{quote, to_name, write_comment, write_member, write_name, write_scalar};
 
 /// Maximum length of an example.
 const EXAMPLE_MAX: usize = 600;
 
 /// The comment above a body with files.
 const FILE_HINT: &str = "A file is a reference to a stored one, or `{filename, type, base64}`.";
-
-/// A parameter of a request outside its body.
-pub(super) struct Parameter<'d> {
-    pub(super) name: &'d str,
-    pub(super) place: &'d str,
-    node: &'d YamlNode,
-    pub(super) schema: &'d YamlNode,
-    is_required: bool,
-}
-
-/// The body of a request.
-pub(super) struct RequestBody<'d> {
-    media: &'d str,
-    pub(super) schema: &'d YamlNode,
-    example: Option<&'d YamlNode>,
-    /// The styles of a form's fields, by name.
-    encoding: Option<&'d YamlNode>,
-}
 
 /// An operation as the connector's file has it.
 pub(super) struct WrittenOperation<'d> {
@@ -252,17 +236,6 @@ fn read_body<'d>(operation: &ApiOperation<'d>, schemas: &ApiSchemas<'d>) -> Opti
     })
 }
 
-pub(super) fn choose_content(content: &YamlNode) -> Option<RequestBody<'_>> {
-    let (media, node) = content.as_map()?.iter().min_by_key(|(media, _)| rank(&media.text))?;
-    let named = node.get("examples").and_then(YamlNode::as_map).and_then(|all| all.first()?.1.get("value"));
-    Some(RequestBody {
-        media: &media.text,
-        schema: node.get("schema")?,
-        example: node.get("example").or(named),
-        encoding: node.get("encoding"),
-    })
-}
-
 /// Returns true for a header that carries the idempotency key.
 fn is_idempotency_header(name: &str) -> bool {
     name.to_lowercase().replace(['-', '_'], "").contains("idempotency")
@@ -293,12 +266,6 @@ fn write_path(path: &str) -> String {
     }
     written.push_str(rest);
     write_scalar(&written)
-}
-
-/// Writes the name of a member, with a `?` if its value may be absent.
-pub(super) fn write_name(name: &str, is_required: bool) -> String {
-    let mark = if is_required { "" } else { "?" };
-    if write_scalar(name) == name { format!("{name}{mark}") } else { quote(&format!("{name}{mark}")) }
 }
 
 /// Writes a field of a query or a form for [`write_pairs`]. `style` says how a list is sent.

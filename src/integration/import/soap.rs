@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use syncline_model::document::{YamlKind, YamlNode};
 
 use super::schema::ApiSchemas;
-use super::writer::{quote, write_comment, write_member, write_scalar};
+use super::writer::{quote, write_comment, write_member, write_name, write_scalar};
 
 /// The settings of a SOAP call, from `x-soap` of an operation.
 pub(super) struct SoapCall<'d> {
@@ -96,7 +96,7 @@ impl<'d> SoapCall<'d> {
         }
         let members = schemas.properties(body);
         for one in &members {
-            let name = super::request::write_name(one.name, one.is_required);
+            let name = write_name(one.name, one.is_required);
             let value = write_member("input", one.name);
             let value = if value.contains('\'') { quote(&value) } else { value };
             let _ = writeln!(text, "        {name}: {value}");

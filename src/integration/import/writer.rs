@@ -130,6 +130,12 @@ pub(super) fn write_comment(indent: &str, text: &str) -> String {
     lines.iter().fold(String::new(), |text, line| text + indent + "# " + line + "\n")
 }
 
+/// Writes the name of a member, with a `?` if its value may be absent.
+pub(super) fn write_name(name: &str, is_required: bool) -> String {
+    let mark = if is_required { "" } else { "?" };
+    if write_scalar(name) == name { format!("{name}{mark}") } else { quote(&format!("{name}{mark}")) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -61,6 +61,15 @@ impl DriftReportBuilder {
         drift.first.get_or_insert_with(|| change.since.to_string());
     }
 
+    /// Adds the exception about a system's change, unless this node knows a change of it. Another node may hold its documents.
+    pub(crate) fn add_elsewhere(&mut self, open: &ExceptionRow) {
+        let system = open.entity.key().split(':').next().unwrap_or_default();
+        if self.0.values().all(|known| known.source != system || known.held == 0) {
+            let drift = self.entry((system.to_owned(), String::new(), "other".to_owned(), String::new()));
+            (drift.said, drift.first) = (open.exception.summary.to_string(), Some(open.opened_at.to_string()));
+        }
+    }
+
     /// Returns all entries, sorted by place.
     pub(crate) fn into_items(self) -> Vec<DriftInfo> {
         self.0.into_values().collect()
