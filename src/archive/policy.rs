@@ -9,7 +9,7 @@ use syncline_model::id::EntityId;
 use syncline_model::time::Timestamp;
 
 /// The built-in processes that belong to the history of the business. The others are the program's working state.
-const HISTORY: [&str; 5] = ["approval", "blob", "kept_calls", "operation", "quarantine"];
+const HISTORY: [&str; 5] = ["approval", "blob", "syncline_calls", "operation", "quarantine"];
 
 /// The longest time between two looks for timers of resting entities.
 const WAKE_EVERY: Duration = Duration::from_secs(10);

@@ -40,7 +40,7 @@ const FILES: [(&str, &str); 27] = [
     ("builtin/quarantine.yaml", include_str!("processes/quarantine.yaml")),
     ("builtin/close_sign_off.yaml", include_str!("processes/close_sign_off.yaml")),
     ("builtin/blob.yaml", include_str!("processes/blob.yaml")),
-    ("builtin/kept_calls.yaml", include_str!("processes/kept_calls.yaml")),
+    ("builtin/syncline_calls.yaml", include_str!("processes/syncline_calls.yaml")),
     ("builtin/balance.yaml", include_str!("processes/balance.yaml")),
     ("builtin/watch_finding.yaml", include_str!("processes/watch_finding.yaml")),
     ("builtin/upkeep.yaml", include_str!("processes/upkeep.yaml")),

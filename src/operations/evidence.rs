@@ -43,7 +43,7 @@ const ENTRIES_MAX: u64 = 1_000_000;
 const STORY_MAX: u64 = 500;
 
 /// The built-in processes that hold only cursors, copies and routing.
-const TECHNICAL: [&str; 7] = [BLOB, POLL, RECORD_LIST, TIE_OUT_RUN, XREF, "kept_calls", "notice"];
+const TECHNICAL: [&str; 7] = [BLOB, POLL, RECORD_LIST, TIE_OUT_RUN, XREF, "syncline_calls", "notice"];
 
 /// Number of heads or actions read at once.
 const PAGE: usize = 1_000;

@@ -137,7 +137,7 @@ class Calls(Vendor):
         self.assertTrue(newest["body"].startswith("[129,") and newest["is_cut"] and len(newest["body"]) == 16 << 10)
         self.stop()
         self.start()
-        log = self.ask("entities/kept_calls")["items"][0]["id"]
+        log = self.ask("entities/syncline_calls")["items"][0]["id"]
         self.assertEqual(self.ask(f"entities/{log}/timeline?limit=1")["items"][0]["seq"], 31)
         self.cli("store backup checked.redb")
 

@@ -1,13 +1,13 @@
 //! The calls that are kept for a record's timeline.
 //!
-//! Each call is the evidence of a message to an entity of the built-in process `kept_calls`, one for each record. So calls are fenced,
+//! Each call is the evidence of a message to an entity of the built-in process `syncline_calls`, one for each record. So calls are fenced,
 //! encrypted, archived, backed up and expired like all other data, in every store, and the record's own journal has only decisions.
 
 use crate::id::EntityId;
 use crate::record::Hash;
 
-/// The kind of the entities that keep calls: `kept_calls/<hash of the record's id>`.
-pub const KEPT_CALLS: &str = "kept_calls";
+/// The kind of the entities that keep calls: `syncline_calls/<hash of the record's id>`.
+pub const KEPT_CALLS: &str = "syncline_calls";
 
 /// The number of a record's newest calls that are kept.
 pub const KEPT_CALLS_MAX: u64 = 100;

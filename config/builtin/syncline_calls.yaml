@@ -1,7 +1,7 @@
-# The calls of one record, for its timeline. Part of the program; its entities are `kept_calls/<hash of the record's id>`, and each call is
+# The calls of one record, for its timeline. Part of the program; its entities are `syncline_calls/<hash of the record's id>`, and each call is
 # the evidence of a record. It ends at once, so the calls are deleted `retention.ended` after the last one.
 
-process: kept_calls
+process: syncline_calls
 version: 1
 title: Calls of a record
 owner: {team: integration}
