@@ -12,7 +12,7 @@ use syncline_model::envelope::{Outcome, OutcomeClass};
 use syncline_model::outbox::{AttemptProgress, OutboxRow};
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
-use syncline_shapes::{HeldDocument, ReadLog, Visit, list_losses};
+use syncline_shapes::{FieldLoss, HeldDocument, ReadLog, Visit, list_losses};
 
 use crate::context::ConnectorContext;
 use crate::work::{PendingEffect, StepReport, StepResult, build_outcome};
@@ -52,7 +52,7 @@ impl<'r> AnswerReading<'r> {
         match result {
             AttemptResult::Ok { result, .. } => Self::Mapped(Some(result)),
             AttemptResult::Unreadable { detail } => Self::Unmapped(detail),
-AttemptResult::Unconfirmed(found) => Self::Unmapped(&found.detail),
+            AttemptResult::Unconfirmed(found) => Self::Unmapped(&found.detail),
             AttemptResult::Retry(advice) if advice.patience.is_some_and(|patience| !patience.is_zero()) => {
                 Self::Unmapped(&advice.detail)
             }
@@ -65,7 +65,7 @@ AttemptResult::Unconfirmed(found) => Self::Unmapped(&found.detail),
             ProbeResult::Found(result) => Self::Mapped(Some(result)),
             ProbeResult::Absent => Self::Mapped(None),
             ProbeResult::Unreadable(detail) => Self::Unmapped(detail),
-ProbeResult::Unconfirmed(found) => Self::Unmapped(&found.detail),
+            ProbeResult::Unconfirmed(found) => Self::Unmapped(&found.detail),
             ProbeResult::Unknown(advice) if advice.patience.is_some() => Self::Unmapped(&advice.detail),
             _ => Self::Other,
         }
@@ -137,6 +137,7 @@ impl ConnectorContext {
         if let (None, AnswerReading::Unmapped(problem)) = (&held, reading) {
             held = shapes.judge_failure(reads, problem, visit);
         }
+        let mut is_doubted = held.is_some();
         if let (None, Some(absences), Some((record, subscription))) = (&held, absences, record) {
             let copy = match Box::pin(self.deps.states.read_copy(&row.entity, &subscription.system)).await {
                 Ok(copy) => copy?,
@@ -147,7 +148,23 @@ impl ConnectorContext {
                     return Some(StepReport::without_call(work.clone(), ended));
                 }
             };
-            held = shapes.judge_clearing(&absences, &list_losses(record, &copy), Some(&row.entity), visit);
+            let losses = list_losses(record, &copy);
+            if whole.is_read {
+                held = shapes.judge_clearing(&absences, &losses, Some(&row.entity), visit);
+            } else {
+                is_doubted = losses.iter().any(|(loss, _)| *loss != FieldLoss::Replaced);
+            }
+        }
+        // A sync's write is not repeated for its answer. Without a record in the result, the sync reads one, and that may wait.
+        if let Some(members) =
+            result.and_then(Value::as_map).filter(|_| is_doubted && record.is_some() && !whole.is_read)
+        {
+            let rest = members
+                .iter()
+                .filter(|(name, _)| *name != "record")
+                .map(|(name, value)| (name.clone(), value.clone()));
+            let ended = StepResult::Settled(build_outcome(row, OutcomeClass::Ok, Value::map(rest), "", None));
+            return Some(StepReport { work: work.clone(), ended, sound: Some(true), throttled: None });
         }
         let ended = Box::pin(self.hold(work, whole, &held?, is_applied)).await;
         Some(StepReport { work: work.clone(), ended, sound: Some(true), throttled: None })
