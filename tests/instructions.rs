@@ -11,6 +11,7 @@
 //! INSTRUCTIONS=write scripts/test full instructions   a new baseline, to be explained in the commit
 //! ```
 
+use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
 
@@ -81,10 +82,13 @@ fn a_message_takes_no_more_instructions_than_the_baseline() {
 
 #[test]
 #[ignore = "full: instructions"]
-#[expect(clippy::print_stderr, reason = "the count, for whoever started the test")]
 fn watching_shapes_takes_at_most_3_percent_of_a_message() {
     let (watched, unwatched) = (count_for_message(true), count_for_message(false));
-    eprintln!("{watched} instructions for a message, and {unwatched} with `may_change: all`");
+    writeln!(
+        std::io::stderr(),
+        "{watched} instructions for a message, and {unwatched} with `may_change: all`"
+    )
+    .unwrap();
     assert!(unwatched < watched && (watched - unwatched) * 100 <= watched * 3, "{watched} and {unwatched}");
 }
 
@@ -144,7 +148,8 @@ fn a_node_takes_messages_and_ends() {
 }
 
 async fn start(directory: &Path) -> Node {
-    let mut files = integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).unwrap();
+    let mut files =
+        integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).unwrap();
     if std::env::var_os(UNWATCHED).is_some() {
         files.get_mut("sources/load.yaml").expect("it has that source").push_str("\nmay_change: all\n");
     }
@@ -155,7 +160,7 @@ async fn start(directory: &Path) -> Node {
 
 /// Sends messages one after the other on one connection, to twenty entities in turn.
 fn send(address: std::net::SocketAddr, messages: u64) {
-    use std::io::{Read as _, Write as _};
+    use std::io::Read as _;
     let mut stream = std::net::TcpStream::connect(address).expect("the node listens");
     stream.set_nodelay(true).expect("it can be set");
     let mut answer = [0; 4096];

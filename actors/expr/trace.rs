@@ -260,11 +260,10 @@ impl ReadLog {
     fn add_maps(&mut self, (document, member): (usize, u16), value: &Value) {
         match value {
             Value::Map(entries) => {
-                if self.maps.insert(to_address(entries), (document, member)).is_none() {
-                    let (count, first) = &mut self.documents[document].members[usize::from(member)].maps;
-                    *count += 1;
-                    first.get_or_insert_with(|| entries.clone());
-                }
+                let is_new = self.maps.insert(to_address(entries), (document, member)).is_none();
+                let (count, first) = &mut self.documents[document].members[usize::from(member)].maps;
+                *count += u32::from(is_new);
+                first.get_or_insert_with(|| entries.clone());
             }
             Value::List(items) if matches!(items.first(), Some(Value::Map(_) | Value::List(_))) => {
                 let Some(at) = self.find_member((document, member), ITEMS, |_| true) else { return };

@@ -76,7 +76,8 @@ impl EvalContext {
                 if has_steps && expr.as_ref().is_some_and(|expr| self.run(expr).is_err()) {
                     return;
                 }
-                first.get_or_insert(self.variables.split_off(outer));
+                let own = self.variables.split_off(outer);
+                first.get_or_insert(own);
                 if !has_steps {
                     break;
                 }

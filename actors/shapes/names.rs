@@ -48,7 +48,9 @@ impl NameFilter {
     }
 
     pub(crate) fn add(&mut self, name: &str) {
-        Self::list_bits(name).iter().for_each(|(word, bit)| self.0[*word] |= bit);
+        for (word, bit) in Self::list_bits(name) {
+            self.0[word] |= bit;
+        }
     }
 
     pub(crate) fn merge(&mut self, other: &Self) {

@@ -58,7 +58,8 @@ fn find_line(
     fn list_words(text: &str) -> BTreeSet<&str> {
         text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty()).collect()
     }
-    let reader = readers.iter().find(|text| text.contains(&format!(".{name}"))).or(readers.first())?;
+    let reader =
+        readers.iter().find(|text| text.contains(&format!(".{name}"))).or_else(|| readers.first())?;
     let words = list_words(reader);
     let name = name.rsplit_once('_').filter(|_| !words.contains(name)).map_or(name, |(stem, _)| stem);
     let chain = reader

@@ -128,7 +128,9 @@ impl MemberShape {
         }
         self.counts.merge(read_list(stored, "counts"));
         self.kinds = self.kinds.and(ValueKinds(read_int(stored.get("kinds"))));
-        read_list(stored, "values").iter().for_each(|hash| self.add_value(read_int(Some(hash))));
+        for hash in read_list(stored, "values") {
+            self.add_value(read_int(Some(hash)));
+        }
         if let Some(theirs) =
             stored.get("suspicion").and_then(Suspicion::from_value).filter(|_| !self.is_free)
         {

@@ -245,13 +245,16 @@ impl StreamShape {
             }
         };
         let successor = successor.as_deref().and_then(|path| path.split('.').next());
-        if !(is_as_before && is_new && !suspicion.is_firm) && !successor.is_some_and(is_read) {
+        let is_over = successor.is_some_and(is_read) || (is_as_before && is_new && !suspicion.is_firm);
+        if !is_over {
             return is_as_before && suspicion.tried_at.take().is_some();
         }
         member.tolerate(now);
         member.seen_at = now;
         let parent = member.parent;
-        successor.into_iter().for_each(|name| self.members[parent].names.get_or_insert_default().add(name));
+        if let Some(name) = successor {
+            self.members[parent].names.get_or_insert_default().add(name);
+        }
         self.is_dirty = true;
         true
     }

@@ -103,7 +103,9 @@ impl SystemState {
             (own.counts, own.kinds, own.values) = (known.counts, known.kinds.and(own.kinds), known.values);
             (own.run.0, own.is_novel) = (known.run.0, known.is_novel);
             let parent = own.parent;
-            names.into_iter().for_each(|names| members[parent].names.get_or_insert_default().merge(&names));
+            if let Some(names) = names {
+                members[parent].names.get_or_insert_default().merge(&names);
+            }
         }
         Some(())
     }

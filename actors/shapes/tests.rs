@@ -312,7 +312,7 @@ fn a_witness_is_asked_about_a_part_of_a_text_and_about_an_unknown_value() {
     for (old, new, loss, label) in changes {
         let mut system = System::new(mapping).learn(5, usual);
         (0..2).for_each(|_| {
-            assert_eq!(system.sync(&usual.replace(old, new), true, None).as_deref(), Some(label))
+            assert_eq!(system.sync(&usual.replace(old, new), true, None).as_deref(), Some(label));
         });
         assert_eq!(system.shapes.take_witness_requests(system.now)[0].loss, loss);
         assert_eq!(system.sync(&usual.replace(" 1", " 2"), true, None), None);

@@ -123,6 +123,10 @@ impl EntityStore for ArchivedJournal {
     async fn keep_definition(&self, kind: &str, version: u32, text: &str) -> Result<(), Error> {
         self.store.keep_definition(kind, version, text).await
     }
+
+    async fn replace_definition(&self, kind: &str, version: u32, text: &str) -> Result<bool, Error> {
+        self.store.replace_definition(kind, version, text).await
+    }
 }
 
 #[async_trait]

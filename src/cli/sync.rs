@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use syncline_actors::format::{Dialect, FormatKind};
 use syncline_api::{
-    ExceptionInfo,
-    FirstSync, Page, SYNC_COUNT_MAX, SyncDecisions, SyncPlan, SyncRow, SyncStep, render_sync_csv,
+    ExceptionInfo, FirstSync, Page, SYNC_COUNT_MAX, SyncDecisions, SyncPlan, SyncRow, SyncStep,
+    render_sync_csv,
 };
 use syncline_ingress::unpack::{NamedFile, UNPACKED_MAX, Unpacker, WantedData, must_open};
 use syncline_model::builtin::SYSTEM_CHANGE;

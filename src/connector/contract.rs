@@ -42,8 +42,6 @@ use syncline_model::value::Value;
 
 use crate::api_end::ApiVersion;
 pub use crate::auth::CredentialStyle;
-#[doc(hidden)]
-pub use signature::HmacRule;
 pub use crate::auth::jwt::JwtAlgorithm;
 pub use crate::auth::oauth1::OauthHash;
 pub use crate::auth::session::{LASTS_DEFAULT, SessionRule};
@@ -61,6 +59,8 @@ pub use reconcile::{ComparedField, ListRule, ReconcileRule, RepairRule, TakeRule
 pub use repeat::RepeatGuard;
 #[doc(hidden)]
 pub use sharing::SharingRole;
+#[doc(hidden)]
+pub use signature::HmacRule;
 pub use steps::{RoleKit, StepDef, StepList, StepTarget};
 pub use template::{BodyTemplate, FormattedBody, FormulaTree, PathPiece, RelativeRequest, RequestTemplate};
 pub use watch::watch_folder;

@@ -107,8 +107,9 @@ fn read_error_of_success(answer: &WireResponse, is_failed: bool) -> Option<KeySi
     let start = &answer.body[..answer.body.len().min(ERROR_WITHIN)];
     start.windows(6).find(|bytes| *bytes == b"\"error")?;
     let body = Value::from_json(&answer.body, SEARCHED_MAX).ok()?;
-    let has_data =
-        |data: &Value| data.as_map().map_or(!data.is_null(), |all| all.values().any(|one| !one.is_null()));
+    let has_data = |data: &Value| {
+        data.as_map().map_or_else(|| !data.is_null(), |all| all.values().any(|one| !one.is_null()))
+    };
     if ["data", "result", "id"].into_iter().any(|name| {
         // The `id` of JSON-RPC is that of the request.
         body.get(name).is_some_and(has_data) && (name != "id" || body.get("jsonrpc").is_none())

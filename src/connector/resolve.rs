@@ -9,7 +9,6 @@ use syncline_model::value::Value;
 use crate::auth::aws::AwsSigner;
 use crate::auth::connection::PersonGrant;
 use crate::auth::hmac::HmacSigner;
-use crate::contract::HmacRule;
 use crate::auth::jwt::AssertionSigner;
 use crate::auth::login::{Login, SshCredentials};
 use crate::auth::oauth1::OauthSigner;
@@ -18,6 +17,7 @@ use crate::auth::secrets::FoundSetting;
 use crate::auth::token::{ClientProof, TokenClient};
 use crate::auth::web_identity::{RoleClient, locate_sts};
 use crate::auth::{AuthScheme, CallExtras, to_sensitive_header};
+use crate::contract::HmacRule;
 use crate::contract::{
     Assertion, ConnectorAuth, ConnectorDef, OauthClient, OauthHash, PersonSignIn, Setting, SshSignIn,
     WebIdentity,

@@ -346,17 +346,25 @@ pub struct DriftLog {
 
 impl DriftLog {
     /// Records the differences of a message from its schema, except the accepted fields that its sender has always sent.
-    pub(super) fn record_message(&self, source: &str, event_type: &str, drifts: &[SchemaDrift], at: Timestamp) {
+    pub(super) fn record_message(
+        &self,
+        source: &str,
+        event_type: &str,
+        drifts: &[SchemaDrift],
+        at: Timestamp,
+    ) {
         let is_extra = |drift: &SchemaDrift| drift.kind == DriftKind::NewField && !drift.is_held;
         let mut usual = self.usual.lock();
         if usual.get(source).is_none_or(|types| !types.contains_key(event_type)) {
             // Beside a missing field, a new one may be its new name.
             let is_whole = drifts.iter().all(|drift| drift.kind != DriftKind::MissingField);
-            let paths = drifts.iter().filter(|drift| is_whole && is_extra(drift)).map(|drift| drift.path.clone());
+            let paths =
+                drifts.iter().filter(|drift| is_whole && is_extra(drift)).map(|drift| drift.path.clone());
             usual.entry(source.to_owned()).or_default().insert(event_type.to_owned(), paths.collect());
         }
         let paths = &usual[source][event_type];
-        let changes: Vec<_> = drifts.iter().filter(|drift| !is_extra(drift) || !paths.contains(&drift.path)).cloned().collect();
+        let changes: Vec<_> =
+            drifts.iter().filter(|drift| !is_extra(drift) || !paths.contains(&drift.path)).cloned().collect();
         drop(usual);
         self.record(source, event_type, &changes, at);
     }

@@ -165,7 +165,10 @@ fn mask_call(mask: &Mask, hide: &Redactor<'_>, call: &mut CallInfo) {
         *text = match parse_json(text) {
             Some(json) => {
                 let shown = hide.redact_value(&json);
-                if shown == json { return } else { shown.to_json() }
+                if shown == json {
+                    return;
+                }
+                shown.to_json()
             }
             None => hide.redact_text(&mask_markup(mask, text)).into_owned(),
         };

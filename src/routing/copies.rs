@@ -19,7 +19,8 @@ impl Router {
         is_message: bool,
     ) -> Result<Option<Value>, DeliverError> {
         let is_alias = entity.kind() == XREF;
-        let kind = split_alias(entity.key()).filter(|_| is_alias).map_or(entity.kind(), |(_, kind, _)| kind);
+        let kind =
+            split_alias(entity.key()).filter(|_| is_alias).map_or_else(|| entity.kind(), |(_, kind, _)| kind);
         let process =
             self.host().catalog().newest(kind).filter(|process| !process.subscribers.is_empty()).cloned();
         let Some(process) = process else { return Ok(None) };

@@ -219,7 +219,7 @@ impl StallWatch {
             match (&step, &facts.cause) {
                 (StallStep::Open(_), Some(cause)) => self.open(&status, cause, now).await?,
                 (StallStep::Close, _) => {
-                    self.close(self.list_exceptions(&format!("{}:", status.name)).await?, now).await?
+                    self.close(self.list_exceptions(&format!("{}:", status.name)).await?, now).await?;
                 }
                 _ => {}
             }

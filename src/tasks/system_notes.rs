@@ -89,7 +89,7 @@ impl SystemNotes {
                         .extend(serde_json::from_str(text).ok().map(|note| (connector.to_owned(), note)));
                 }
                 Some(("calls", _)) => {
-                    read.kept_calls.extend(serde_json::from_str::<(String, Timestamp)>(text).ok())
+                    read.kept_calls.extend(serde_json::from_str::<(String, Timestamp)>(text).ok());
                 }
                 _ => {}
             }

@@ -75,6 +75,11 @@ fn build_group(
     RecordGroup {
         records: vec![RecordKey::Entry(place)],
         excuse: other.map_or(GroupExcuse::None, GroupExcuse::OtherBusiness),
-        ..RecordGroup::of_other_account(FindingSubject::Entry, (row, links.inputs.facts.entries[place].day), amount, words)
+        ..RecordGroup::of_other_account(
+            FindingSubject::Entry,
+            (row, links.inputs.facts.entries[place].day),
+            amount,
+            words,
+        )
     }
 }

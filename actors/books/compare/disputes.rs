@@ -43,9 +43,7 @@ pub(super) fn list_doubled(links: &EntryLinks<'_>, stated: &[StatedMoney]) -> Ve
     }
     for (place, line) in open {
         let is_refund = |one: &&&StatedMoney| {
-            one.amount == line.amount
-                && one.time.day >= line.time.day
-                && is_of_provider(links, one, line)
+            one.amount == line.amount && one.time.day >= line.time.day && is_of_provider(links, one, line)
         };
         if let Some(refund) = refunds.get(&line.amount.amount).into_iter().flatten().find(is_refund) {
             let words = (
@@ -69,6 +67,11 @@ fn build_group(
     day: Date,
     (fault, hint): (&str, &'static str),
 ) -> RecordGroup {
-    let group = RecordGroup::of_other_account(FindingSubject::Payment, (RowKind::Charges, day), &line.amount, fault.to_owned());
+    let group = RecordGroup::of_other_account(
+        FindingSubject::Payment,
+        (RowKind::Charges, day),
+        &line.amount,
+        fault.to_owned(),
+    );
     RecordGroup { records, hint: Some(hint), ..group }
 }

@@ -119,7 +119,12 @@ pub(super) fn to_tax_key(tax: Option<&BookedTax>) -> TaxKey {
 
 impl RecordGroup {
     /// Creates a group without records for an amount that is on the wrong account. It changes no sum of its row.
-    pub(super) fn of_other_account(subject: FindingSubject, (row, day): (RowKind, Date), amount: &MoneyAmount, words: String) -> Self {
+    pub(super) fn of_other_account(
+        subject: FindingSubject,
+        (row, day): (RowKind, Date),
+        amount: &MoneyAmount,
+        words: String,
+    ) -> Self {
         let mut group = Self {
             flaw: Some(FindingCause::OtherAccount),
             misapplied: amount.amount,

@@ -421,10 +421,10 @@ fn note_comparison(value: &Val<'_>, other: &ExprNode) {
     let Some(text) = value.as_text() else { return };
     match other {
         ExprNode::List(items) => {
-            trace::note_comparison(text, items.iter().filter_map(|(item, _)| as_literal(item)))
+            trace::note_comparison(text, items.iter().filter_map(|(item, _)| as_literal(item)));
         }
         ExprNode::Data(Value::List(items)) => {
-            trace::note_comparison(text, items.iter().filter_map(Value::as_text))
+            trace::note_comparison(text, items.iter().filter_map(Value::as_text));
         }
         other => trace::note_comparison(text, as_literal(other).into_iter()),
     }

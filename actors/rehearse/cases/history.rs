@@ -224,7 +224,7 @@ impl<'a> StepWriter<'a> {
                 Body::Outcome(outcome) => made_up.learn_within(&outcome.detail),
                 Body::Intervention(Intervention { action, reason, .. }) => match action {
                     Action::Retry { set: data, .. } | Action::Resolve { result: data, .. } => {
-                        made_up.learn_data("", data)
+                        made_up.learn_data("", data);
                     }
                     Action::Decide(taken) => {
                         made_up.learn_data("", &Value::map([("note", Value::from(&**reason))]));

@@ -8,7 +8,9 @@ use secrecy::{ExposeSecret as _, SecretString};
 use syncline_model::time::Timestamp;
 
 use super::to_sensitive_header;
-use crate::contract::signature::{ByteEncoding, HmacRule, RequestField, SignatureSlot, SignatureTemplate, TimeUnit};
+use crate::contract::signature::{
+    ByteEncoding, HmacRule, RequestField, SignatureSlot, SignatureTemplate, TimeUnit,
+};
 use crate::http::encode::encode;
 use crate::http::wire::WireRequest;
 

@@ -139,7 +139,10 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     let subscribes =
         parse_subscriptions(fields.optional_entries("subscribes"), name.as_deref(), &team, &operations);
     let reconcile = super::reconcile::read(&mut fields);
-    let shapes = syncline_shapes::SystemShapes::parse(fields.optional("may_change").as_ref(), syncline_shapes::DocumentDoor::Answers);
+    let shapes = syncline_shapes::SystemShapes::parse(
+        fields.optional("may_change").as_ref(),
+        syncline_shapes::DocumentDoor::Answers,
+    );
     fields.finish();
     let name: Arc<str> = name?.into();
     let connector = ConnectorDef {

@@ -139,7 +139,7 @@ fn render_rows(calls: &RecordCalls, entries: &[TimelineEntry]) -> Markup {
     let of_calls = of_calls
         .map(|(place, call)| ((&call.at, 1), render_call(call, longest, last_failure == Some(place))));
     let mut rows: Vec<_> = of_entries.chain(of_calls).collect();
-    rows.sort_by(|(one, _), (other, _)| one.cmp(other));
+    rows.sort_by_key(|(one, _)| *one);
     html! {
         @if calls.is_partial { p.quiet { "Older calls were deleted." } }
         ol {

@@ -223,8 +223,8 @@ impl VerifiedRequest<'_> {
             IntakeStage::Probing => Ok((map(), None)),
             _ => watch_mapping(source, event_type, (self.now, None), map),
         };
-        let (understood, absences) =
-            watched.map_err(|reason| QuarantineReason::from_change(reason, find_target(source, &received)))?;
+        let (understood, absences) = watched
+            .map_err(|reason| QuarantineReason::from_change(reason, find_target(source, &received)))?;
         let understood = understood.map_err(|why| unread(&why))?;
         for (name, count) in understood.dropped.iter().filter(|_| self.stage != IntakeStage::Probing) {
             let items = format!("items `{name}` of {event_type}");

@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use syncline_model::document::YamlNode;
 
-use super::paging::Paging;
 use super::content::AnswerContent;
+use super::paging::Paging;
 use super::parts::choose_content;
 use super::schema::{ApiSchemas, Property};
 use super::writer::{quote, write_member, write_name};

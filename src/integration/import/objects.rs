@@ -90,7 +90,8 @@ impl<'w, 'd> ObjectWriter<'w, 'd> {
         if let Some(item) = self.schemas.find_items(schema) {
             return format!("[{}]", self.write_type(item, depth + 1));
         }
-        let kinds = schema.get("type").map(|kind| kind.as_list().unwrap_or(std::slice::from_ref(kind)));
+        let kinds =
+            schema.get("type").map(|kind| kind.as_list().unwrap_or_else(|| std::slice::from_ref(kind)));
         let kinds: Vec<_> = kinds
             .into_iter()
             .flatten()

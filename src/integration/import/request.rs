@@ -7,12 +7,10 @@ use syncline_model::document::{YamlKey, YamlNode};
 use super::ApiOperation;
 use super::answer::{choose_result, find_answer, write_outcomes};
 use super::content::AnswerContent;
-use super::parts::{Parameter, RequestBody, choose_content};
-use super::media::{
-    choose_answer, choose_listed, find_element, is_xml, needs_header, to_answer_format,
-};
+use super::media::{choose_answer, choose_listed, find_element, is_xml, needs_header, to_answer_format};
 use super::objects::ObjectWriter;
 use super::paging::{CURSOR, Paging};
+use super::parts::{Parameter, RequestBody, choose_content};
 use super::schema::{ApiSchemas, Property, read_bound, write_object};
 use super::soap::SoapCall;
 use super::writer::{quote, to_name, write_comment, write_member, write_name, write_scalar};
@@ -92,7 +90,7 @@ pub(super) fn write_operation<'d>(
             soap.write_request(&mut text, body.schema, answer, schemas);
         }
         (Some(body), None) if operation.method == "PATCH" && is_patch(body, schemas) => {
-            write_patch(&mut text, body, &parameters, schemas)
+            write_patch(&mut text, body, &parameters, schemas);
         }
         (Some(body), None) => write_body(&mut text, body, schemas),
         _ if matches!(operation.method.as_str(), "GET" | "HEAD") => {}

@@ -441,7 +441,11 @@ fn the_next_cursor_of_a_list_leads_to_its_next_page_and_ends() {
         let text = import(&described, &["get_a"]);
         let next = call(&text, "{}", first).1.get("next").unwrap().to_json();
         let (request, result) = call(&text, &format!(r#"{{"cursor": {next}, "page": 7}}"#), last);
-        assert_eq!(request.get("follow").or(request.get("query")).unwrap().to_json(), second, "{text}");
+        assert_eq!(
+            request.get("follow").or_else(|| request.get("query")).unwrap().to_json(),
+            second,
+            "{text}"
+        );
         assert_eq!(result.get("next"), Some(&Value::Null), "{text}");
     }
 }

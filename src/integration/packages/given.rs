@@ -260,7 +260,9 @@ pub(super) fn drop_missing_extra(instance: &PackageInstance<'_>, documents: &mut
             let names: Vec<String> = reading.map(|(key, _)| key.text.clone()).collect();
             if let YamlKind::Map(entries) = &mut subscription.kind {
                 for (_, with) in entries.iter_mut().filter(|(key, _)| key.text == "with") {
-                    names.iter().for_each(|name| remove_key(with, name));
+                    for name in &names {
+                        remove_key(with, name);
+                    }
                 }
             }
             is_subscribed = true;

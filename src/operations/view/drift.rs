@@ -66,7 +66,8 @@ impl DriftReportBuilder {
         let system = open.entity.key().split(':').next().unwrap_or_default();
         if self.0.values().all(|known| known.source != system || known.held == 0) {
             let drift = self.entry((system.to_owned(), String::new(), "other".to_owned(), String::new()));
-            (drift.said, drift.first) = (open.exception.summary.to_string(), Some(open.opened_at.to_string()));
+            (drift.said, drift.first) =
+                (open.exception.summary.to_string(), Some(open.opened_at.to_string()));
         }
     }
 

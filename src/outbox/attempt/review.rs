@@ -62,7 +62,8 @@ impl ConnectorContext {
             None
         };
         let result = refusal.clone().map_or(result, ProbeResult::Refused);
-        let detail = refusal.as_deref().or(attempt.as_ref().map(describe_trouble)).unwrap_or_default();
+        let detail =
+            refusal.as_deref().or_else(|| attempt.as_ref().map(describe_trouble)).unwrap_or_default();
         self.finish_call(work, call, (probe_label(&result), detail), Some(answer)).await;
         result
     }
@@ -121,7 +122,7 @@ impl ConnectorContext {
         let is_retry = matches!(result, AttemptResult::Retry(_));
         let is_page = is_retry && answer.status < 300 && is_login_page(answer);
         let found = find_key_sign(&operation.outcomes, answer, result);
-        let Some(sign) = found.or(is_page.then_some(KeySign::Stated)) else {
+        let Some(sign) = found.or_else(|| is_page.then_some(KeySign::Stated)) else {
             if !is_retry && !(300..400).contains(&answer.status) {
                 self.key_health.lock().record_success(&operation.name, started_at);
             }

@@ -53,7 +53,7 @@ impl Witnesses {
                     match Box::pin(self.ask(connector, &request)).await {
                         Ok(has_field) => connector.shapes.hear_witnesses(&request.field, has_field, asked_at),
                         Err(error) => {
-                            tracing::debug!(connector = %connector.name, error, "witness not read; trying again")
+                            tracing::debug!(connector = %connector.name, error, "witness not read; trying again");
                         }
                     }
                 }
@@ -76,7 +76,9 @@ impl Witnesses {
             // It may be gone, or merged into another.
             let root = field.split('.').next().unwrap_or_default();
             let Some(now) = result.get("record").filter(|now| now.get(root).is_some()) else { continue };
-            let is_it = |lost: &str| field.strip_prefix(lost).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
+            let is_it = |lost: &str| {
+                field.strip_prefix(lost).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+            };
             // One unchanged record is proof, except for a part of a text, which may come from a member that it never had.
             if list_losses(now, &copy).iter().any(|(loss, lost)| *loss <= request.loss && is_it(lost)) {
                 lost += 1;

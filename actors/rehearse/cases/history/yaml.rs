@@ -56,7 +56,7 @@ fn write_entry(key: &str, value: &Value, indent: usize, out: &mut String) {
                 let line = to_line(item);
                 match item.as_map().filter(|members| !members.is_empty() && indent + line.len() > WIDTH) {
                     Some(members) => {
-                        write_item(members.iter().map(|(key, value)| (key.as_str(), value)), indent + 2, out)
+                        write_item(members.iter().map(|(key, value)| (key.as_str(), value)), indent + 2, out);
                     }
                     None => out.extend([&" ".repeat(indent), "  - ", &line, "\n"]),
                 }

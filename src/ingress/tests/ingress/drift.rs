@@ -117,7 +117,9 @@ async fn an_unknown_version_is_quarantined() {
 #[tokio::test]
 async fn a_new_field_is_counted_and_accepted_if_the_content_model_is_open() {
     let world = world(LIFT);
-    world.hook("m0", br#"{"type":"sold","v":2,"id":"B","price":{"amount":7,"currency":"USD"},"always":1}"#).await;
+    world
+        .hook("m0", br#"{"type":"sold","v":2,"id":"B","price":{"amount":7,"currency":"USD"},"always":1}"#)
+        .await;
     let body = br#"{"type":"sold","v":2,"id":"B","price":{"amount":7,"currency":"USD","tier":1},"always":1,"x/y":1,"lines":[{"sku":"S"},{"sku":"T","n":1},{"n":2}]}"#;
     world.hook("m1", body).await;
     world.hook("m2", body).await;

@@ -46,12 +46,11 @@ fn gather(company: &str, packages: &[&str]) -> Files {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config/packages").join(name);
         let mut open = vec![folder.clone()];
         while let Some(path) = open.pop() {
-            match std::fs::read_dir(&path) {
-                Ok(entries) => open.extend(entries.map(|entry| entry.unwrap().path())),
-                Err(_) => {
-                    let inner = path.strip_prefix(&folder).unwrap().to_str().unwrap();
-                    files.insert(format!("packages/{name}/{inner}"), std::fs::read_to_string(&path).unwrap());
-                }
+            if let Ok(entries) = std::fs::read_dir(&path) {
+                open.extend(entries.map(|entry| entry.unwrap().path()));
+            } else {
+                let inner = path.strip_prefix(&folder).unwrap().to_str().unwrap();
+                files.insert(format!("packages/{name}/{inner}"), std::fs::read_to_string(&path).unwrap());
             }
         }
     }

@@ -386,7 +386,8 @@ fn add_extra_samples(sample: &mut Value, copy: &DataType) {
 /// Returns the members in which two inputs differ; with `is_all`, every member of `new`.
 fn list_differing(old: &Value, new: &Value, is_all: bool) -> Vec<String> {
     let names = [old, new].into_iter().filter_map(Value::as_map).flat_map(|members| members.keys());
-    let names: std::collections::BTreeSet<&str> = names.map(|name| name.as_str()).collect();
+    let names: std::collections::BTreeSet<&str> =
+        names.map(syncline_actors::value::SmolStr::as_str).collect();
     let differs = |name: &&str| is_all || look_up(old, name) != look_up(new, name);
     names.into_iter().filter(differs).map(str::to_owned).collect()
 }

@@ -4,7 +4,9 @@ use ring::hmac::{HMAC_SHA1_FOR_LEGACY_USE_ONLY, HMAC_SHA256, HMAC_SHA384, HMAC_S
 use syncline_model::document::Item;
 
 use super::{AuthParser, Secrecy, parse_header_name, parse_setting};
-use crate::contract::signature::{ByteEncoding, HmacRule, RequestField, SignatureSlot, SignatureTemplate, TimeUnit};
+use crate::contract::signature::{
+    ByteEncoding, HmacRule, RequestField, SignatureSlot, SignatureTemplate, TimeUnit,
+};
 
 const ENCODINGS: [(&str, ByteEncoding); 3] =
     [("hex", ByteEncoding::Hex), ("base64", ByteEncoding::Base64), ("base64url", ByteEncoding::Base64Url)];
