@@ -74,7 +74,7 @@ fn a_process_from_before_a_fix_is_offered_the_fix() {
 #[test]
 fn a_package_takes_no_version_that_an_edited_process_has_used() {
     for (kind, new, version, raised, migration) in [
-        ("customer", "brake: {changes: 1", 3, 1, Some("customer.3-4")),
+        ("customer", "brake: {changes: 1", 3, 1, Some("customer.3-5")),
         ("customer", "fields:\n  fax: text", 3, 2, None),
         ("item", "fields:\n  colour: text", 1, 1, None),
     ] {

@@ -157,6 +157,9 @@ fn read_shipped() -> Tables {
             .map(|(file, text)| parse(file, text).unwrap())
             .collect()
     };
+    for node in parse_all("connectors/").iter().filter(|node| node.get("connector").is_some()) {
+        all.add_objects(&Item::root(node, &reader).list_entries_of("objects"));
+    }
     all.read_types(&parse_all("types/").iter().map(|node| Item::root(node, &reader)).collect::<Vec<_>>());
     for node in parse_all("expressions/") {
         all.read_expressions(&Item::root(&node, &reader));

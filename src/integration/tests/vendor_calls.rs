@@ -152,6 +152,8 @@ fn read_customer_files() -> integration::Files {
         let text = std::fs::read_to_string(root().join("config/packages/sync").join(shared)).unwrap();
         files.insert(shared.into(), text);
     }
+    // The packages write this type from `company.yaml`.
+    files.insert("types/extra.yaml".into(), "types: {customer_extra: {}}".into());
     files
 }
 

@@ -18,7 +18,7 @@ timeout: 30s
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true
-receives: {"code, message": text}
+receives: {"code, message, status": text}    # a customer has no `status`, but is read like a product, which can be in the trash
 
 operations:
   create_customer:

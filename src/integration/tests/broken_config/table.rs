@@ -297,7 +297,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         "scheme: api_key",
         "scheme: apikey",
         "config/connectors/warehouse.yaml:9:11  auth.scheme: `apikey` is not allowed here\n\
-         \x20   fix: did you mean `api_key`? Allowed: `none`, `basic`, `api_key`, `bearer`, `oauth2_client_credentials`, `oauth2_authorization_code`, `oauth2_jwt_bearer`, `headers`, `oauth1`, `aws_sigv4`, `digest`, `ssh`",
+         \x20   fix: did you mean `api_key`? Allowed: `none`, `basic`, `api_key`, `bearer`, `oauth2_client_credentials`, `oauth2_authorization_code`, `oauth2_jwt_bearer`, `headers`, `oauth1`, `aws_sigv4`, `digest`, `hmac`, `login`, `ssh`",
     ),
     (
         "connectors/warehouse.yaml",
