@@ -228,9 +228,10 @@ fn misspellings_in_the_shipped_functions_are_all_found() {
 
     let mut reads = Vec::new();
     for (name, function) in functions {
-        // Nothing is known about the members of these types.
+        // Nothing is known here about the members of these types. A system's objects have a pass of their own in `lint`.
         let takes = function.written.value.get("takes").map(YamlNode::to_json).unwrap_or_default();
-        if ["\"any\"", "\"map\"", "\"list\""].iter().any(|word| takes.contains(word)) {
+        let objects = tables.definitions().received.objects.keys().map(String::as_str);
+        if objects.chain(["any", "map", "list"]).any(|word| takes.contains(&format!("\"{word}\""))) {
             continue;
         }
         for (index, text) in list_texts(&mut TypedFunction::clone(function)).into_iter().enumerate() {
