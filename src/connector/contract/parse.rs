@@ -14,6 +14,7 @@ use syncline_model::class::ServiceClass;
 use syncline_model::document::{Fields, Item, Problems, Reader, Spanned, YamlKind, suggest};
 use syncline_model::id::check_kind;
 use syncline_model::time::retry::RetryPolicy;
+use syncline_shapes::{DocumentDoor, SystemShapes};
 
 use super::{
     BodyTemplate, BreakerRule, CONCURRENCY_DEFAULT, ConnectorDef, DailyLimit, Detail, FormattedBody,
@@ -103,10 +104,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
         let fix = "delete `session`, or choose another scheme";
         root.refuse("a request that is signed cannot have a `session`", fix);
     }
-    let limits = match fields.optional_map("limits") {
-        Some(found) => parse_limits(found),
-        None => (CONCURRENCY_DEFAULT, None, None),
-    };
+    let limits = fields.optional_map("limits").map_or((CONCURRENCY_DEFAULT, None, None), parse_limits);
     let timeout =
         fields.optional("timeout").and_then(|item| parse_positive_duration(&item)).unwrap_or(TIMEOUT_DEFAULT);
     let retry = fields.optional_map("retry").map_or_else(RetryPolicy::default, parse_retry);
@@ -139,10 +137,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     let subscribes =
         parse_subscriptions(fields.optional_entries("subscribes"), name.as_deref(), &team, &operations);
     let reconcile = super::reconcile::read(&mut fields);
-    let shapes = syncline_shapes::SystemShapes::parse(
-        fields.optional("may_change").as_ref(),
-        syncline_shapes::DocumentDoor::Answers,
-    );
+    let shapes = SystemShapes::parse(fields.optional("may_change").as_ref(), DocumentDoor::Answers);
     fields.finish();
     let name: Arc<str> = name?.into();
     let connector = ConnectorDef {
