@@ -13,6 +13,7 @@ use syncline_model::definitions::DataType;
 use syncline_model::value::{Entries, SmolStr, Value};
 
 use crate::Expr;
+pub use crate::cel::sources::list_words;
 
 /// The name of the member that stands for all items of a list.
 pub const ITEMS: &str = "*";
@@ -126,11 +127,20 @@ pub struct MemberRead {
     last: (u64, Option<SmolStr>),
 }
 
+impl MemberRead {
+    /// Returns true if no map had it.
+    pub fn is_absent(&self) -> bool {
+        self.present == 0 && self.lacking.is_some()
+    }
+}
+
 /// The reads of one document.
 #[derive(Debug, Clone)]
 pub struct DocumentReads {
     /// The name of the documents that are like it.
     pub stream: Arc<str>,
+    /// The document itself.
+    pub body: Value,
     /// Its members, each after the one that it is in.
     pub members: Vec<MemberRead>,
     /// A hash of the values that were read. Two documents with the same one are the same record, as far as the mapping can tell.
@@ -345,7 +355,8 @@ pub fn note_document(document: &Value) {
         let mut members = Vec::with_capacity(MEMBERS_USUAL);
         members.push(MemberRead::default());
         let places = HashedMap::with_capacity_and_hasher(MEMBERS_USUAL, BuildHasherDefault::default());
-        log.documents.push(DocumentReads { stream, members, fingerprint: 0, is_fresh: false, places });
+        let body = document.clone();
+        log.documents.push(DocumentReads { stream, body, members, fingerprint: 0, is_fresh: false, places });
         log.kept.push(document.clone());
         log.add_maps((log.documents.len() - 1, 0), document);
     });
