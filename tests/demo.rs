@@ -99,11 +99,15 @@ impl Demo {
         panic!("the demo has ended:\n{}", demo.told.join("\n"));
     }
 
-    /// Runs a command of the program against the demo.
-    fn run(&self, words: &[&str]) {
+    /// Runs a command of the program against the demo. The error is what it has printed.
+    fn try_run(&self, words: &[&str]) -> Result<(), String> {
         let ran = syncline(words).args(["--node", &self.home]).current_dir(&self.folder).output().unwrap();
         let said = String::from_utf8_lossy(&[ran.stdout, ran.stderr].concat()).into_owned();
-        assert!(ran.status.success(), "{words:?}: {said}");
+        if ran.status.success() { Ok(()) } else { Err(said) }
+    }
+
+    fn run(&self, words: &[&str]) {
+        assert_eq!(self.try_run(words), Ok(()), "{words:?}");
     }
 
     async fn get(&self, path: &str) -> (u16, String) {
@@ -158,7 +162,9 @@ impl Demo {
         for name in polled {
             let path = format!("entities/poll/{name}");
             let seq = self.wait_for(&path, |poll| poll["status"] == "idle").await["seq"].as_u64();
-            self.run(&["source", "poll", name]);
+            // If the schedule has begun a poll meanwhile, that one is the round.
+            let ran = self.try_run(&["source", "poll", name]);
+            assert!(ran.as_ref().err().is_none_or(|said| said.contains("out of turn")), "{name}: {ran:?}");
             self.wait_for(&path, |poll| poll["status"] == "idle" && poll["seq"].as_u64() > seq).await;
         }
         self.wait_until_quiet().await;
