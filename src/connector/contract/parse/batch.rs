@@ -5,7 +5,9 @@ use std::sync::Arc;
 use syncline_formats::BodyFormat;
 use syncline_model::document::{Fields, Item};
 
-use super::{OperationDefaults, TemplateFormats, mentions, parse_expr, parse_template, parse_tree};
+use super::OperationDefaults;
+use super::expressions::{parse_expr, parse_tree};
+use super::request::{TemplateFormats, mentions, parse_template};
 use crate::contract::batch::WAIT_DEFAULT;
 use crate::contract::{
     BatchDef, BodyTemplate, Idempotency, ItemAnswerTemplate, Meaning, OperationDef, RequestTemplate,

@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 use syncline_model::document::Fields;
 
-use super::parse_expr;
+use super::expressions::parse_expr;
 use crate::contract::DailyLimit;
 
 pub(super) fn parse(mut fields: Fields<'_>) -> Option<DailyLimit> {

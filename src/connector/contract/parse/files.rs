@@ -8,7 +8,9 @@ use syncline_formats::BodyFormat;
 use syncline_model::document::{Fields, Item};
 use syncline_model::value::Value;
 
-use super::{CALL_NAMES, TemplateFormats, compile, parse_leaf, parse_path, parse_tree};
+use super::CALL_NAMES;
+use super::expressions::{compile, parse_tree};
+use super::request::{TemplateFormats, parse_leaf, parse_path};
 use crate::contract::{
     AttachmentTemplate, BodyTemplate, FormattedBody, FormulaTree, MailTemplate, PathPiece, RequestTemplate,
 };

@@ -4,7 +4,9 @@ use http::HeaderName;
 use syncline_model::document::{Fields, Item};
 
 use super::super::{ConnectorAuth, FormulaTree, PathPiece, RequestTemplate, RouteTemplate};
-use super::{CALL_NAMES, compile, parse_pieces};
+use super::CALL_NAMES;
+use super::expressions::compile;
+use super::request::parse_pieces;
 use crate::protocol::{ProtocolSpec, SectionKeys};
 
 /// The headers that every message has unless the operation writes them itself, with their expressions.

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use http::Method;
 use syncline_model::document::{Fields, Item};
 
-use super::{CALL_NAMES, compile, parse_member, parse_tree};
+use super::CALL_NAMES;
+use super::expressions::{compile, parse_tree};
+use super::request::parse_member;
 use crate::contract::{BodyTemplate, Formula, RequestTemplate, SqlTemplate};
 
 /// The first words of a query.

@@ -8,7 +8,8 @@ use syncline_model::definitions::BusinessRole;
 use syncline_model::document::{Fields, Item, Spanned, suggest, suggest_among};
 use syncline_model::value::Value;
 
-use super::{compile, parse_expr, parse_tree, types};
+use super::expressions::{compile, parse_expr, parse_tree};
+use super::types;
 use crate::contract::{
     ConnectorDef, Formula, FormulaTree, Idempotency, OperationDef, RoleKit, StepDef, StepList, StepTarget,
     UncertaintyPolicy,
