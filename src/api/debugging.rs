@@ -127,7 +127,7 @@ pub struct Diagnosis {
     /// The values of that expression's parts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub evaluation: Option<Evaluation>,
-    /// What the newest version would do, if the record is on an older one.
+    /// The result of a retry with the newest version, if the record is on an older one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offer: Option<VersionOffer>,
     /// The first lines in which that version differs, each after `-` or `+`.

@@ -49,7 +49,7 @@ pub(crate) struct RefusedCall<'c> {
     pub(crate) refuted: Option<Timestamp>,
 }
 
-/// What the calls of a connector have shown about its key.
+/// The state of a connector's key, as its calls have shown it.
 #[derive(Debug, Default)]
 pub(crate) struct KeyHealth {
     /// The start of the last call that worked.

@@ -69,7 +69,7 @@ pub(super) struct RunningSteps {
     pub(super) is_repeat: bool,
     /// True if the next call is preceded by its probe, if it has one.
     pub(super) must_probe: bool,
-    /// What the steps have read of the answers so far.
+    /// The members that the steps have read of the answers so far.
     pub(super) reads: syncline_shapes::ReadLog,
 }
 

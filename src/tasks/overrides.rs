@@ -100,7 +100,7 @@ pub struct OverrideSet {
     pub placement: Option<Override>,
     /// The nodes that should be up, each with the fingerprint of its audit key.
     pub roster: BTreeMap<String, String>,
-    /// What the nodes have found out about the systems that they call.
+    /// The nodes' findings about the systems that they call.
     pub systems: SystemNotes,
 }
 

@@ -1,4 +1,4 @@
-//! What other systems send: their objects, and the `receives` of connectors and sources. None of it refuses a value at run time.
+//! The declarations of other systems' documents: their objects, and the `receives` of connectors and sources. None of it refuses a value at run time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

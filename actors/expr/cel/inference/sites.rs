@@ -15,7 +15,7 @@ const LISTED_MAX: usize = 24;
 /// The word with which a type says that there are others.
 const OTHER_WORDS: &str = "...";
 
-/// What an expression does with a name.
+/// The use that an expression makes of a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum NameUse {
     /// It reads the member.

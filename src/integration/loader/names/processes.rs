@@ -11,7 +11,7 @@ use syncline_model::envelope::OutcomeClass;
 
 use super::{NameFlow, get_text};
 
-/// What one visit of a process has found.
+/// The findings of one visit of a process.
 #[derive(Default)]
 struct ProcessFacts {
     /// The data of each message.
