@@ -55,7 +55,7 @@ pub fn is_respelt(process: &Process, state: &State, system: &str, record: &Value
     let replica = recall(state, system).map(replica::Replica::from_value).unwrap_or_default();
     paths::split_all(process, record).iter().any(|(path, seen)| {
         let held = replica.find_held(path);
-        !likeness::is_blank(&held) && !likeness::is_same(&held, seen) && is_echo_of(&held, seen)
+        !held.is_blank() && !likeness::is_same(&held, seen) && is_echo_of(&held, seen)
     })
 }
 

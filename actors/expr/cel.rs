@@ -4,7 +4,7 @@
 //! times are a type of their own, data is borrowed as it is, and a [`Budget`] limits the work. `docs/reference/expressions.md` lists every function,
 //! and what differs from CEL on purpose.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
@@ -12,7 +12,7 @@ use syncline_model::budget::{self, Budget, BudgetGuard, BudgetOverrun};
 use syncline_model::definitions::DataType;
 use syncline_model::document::table::Tables;
 use syncline_model::document::{Place, Problem};
-use syncline_model::value::{SmolStr, Value};
+use syncline_model::value::Value;
 
 use crate::trace;
 
@@ -28,7 +28,7 @@ mod nesting;
 mod node;
 mod operators;
 mod pattern;
-mod sources;
+pub(crate) mod sources;
 mod syntax;
 mod time;
 mod types;
@@ -76,8 +76,6 @@ struct ExprInner {
     slips: Vec<ExprLint>,
     /// True if the expression is a single reference, e.g. `data.customer.id`, which needs no evaluation.
     is_path: bool,
-    /// The names in its text and in those of the functions that it calls.
-    words: OnceLock<BTreeSet<SmolStr>>,
 }
 
 /// The cost of an expression, estimated from its text.
@@ -368,7 +366,6 @@ impl Expr {
             cost,
             slips,
             is_path,
-            words: OnceLock::new(),
         })))
     }
 

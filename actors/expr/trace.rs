@@ -121,8 +121,8 @@ pub struct MemberRead {
     pub values: Vec<ComparedValue>,
     /// The first expression that has read it.
     pub reader: Option<Expr>,
-    /// Set by the log's owner once it has counted the member.
-    pub is_counted: bool,
+    /// True if its name was computed. It may then come from the document, and be anybody's data.
+    pub is_computed: bool,
     /// The address of the map in which it was last read, and its value there if that is a text.
     last: (u64, Option<SmolStr>),
 }
@@ -147,6 +147,8 @@ pub struct DocumentReads {
     pub fingerprint: u64,
     /// True if something was read since the log's owner has last cleared this.
     pub is_fresh: bool,
+    /// Set by the log's owner if the document reports an error, and so has a shape of its own.
+    pub is_error: bool,
     /// The indexes of the members, by the hashes of their paths.
     places: HashedMap<u16>,
 }
@@ -239,12 +241,12 @@ impl ReadLog {
         self.maps.get(&to_address(entries)).copied()
     }
 
-    /// Returns the index of a member, which is added if it is new and `is_wanted`.
+    /// Returns the index of a member, which is added if it is new.
     fn find_member(
         &mut self,
         (document, parent): (usize, u16),
         name: &str,
-        is_wanted: impl FnOnce(Option<&Expr>) -> bool,
+        is_computed: bool,
     ) -> Option<u16> {
         let DocumentReads { members, places, .. } = &mut self.documents[document];
         let path_hash = hash_path(members[usize::from(parent)].path_hash, name);
@@ -252,15 +254,13 @@ impl ReadLog {
             return Some(*at);
         }
         let at = u16::try_from(members.len()).ok().filter(|_| members.len() < MEMBERS_MAX)?;
-        if !is_wanted(self.reader.as_ref()) {
-            return None;
-        }
         places.insert(path_hash, at);
         members.push(MemberRead {
             parent: parent.into(),
             name: name.into(),
             reader: self.reader.clone(),
             path_hash,
+            is_computed,
             ..MemberRead::default()
         });
         Some(at)
@@ -276,7 +276,7 @@ impl ReadLog {
                 first.get_or_insert_with(|| entries.clone());
             }
             Value::List(items) if matches!(items.first(), Some(Value::Map(_) | Value::List(_))) => {
-                let Some(at) = self.find_member((document, member), ITEMS, |_| true) else { return };
+                let Some(at) = self.find_member((document, member), ITEMS, false) else { return };
                 items.iter().for_each(|item| self.add_maps((document, at), item));
             }
             _ => {}
@@ -285,9 +285,7 @@ impl ReadLog {
 
     fn note_read(&mut self, of: &Value, name: &str, found: Option<&Value>, is_computed: bool) {
         let (Value::Map(entries), Some(place)) = (of, self.find(of)) else { return };
-        // A computed name may come from the document, and then be anybody's data.
-        let is_ours = |reader: Option<&Expr>| !is_computed || reader.is_some_and(|expr| expr.mentions(name));
-        let Some(at) = self.find_member(place, name, is_ours) else { return };
+        let Some(at) = self.find_member(place, name, is_computed) else { return };
         self.last = place.0;
         let DocumentReads { members, fingerprint, is_fresh, .. } = &mut self.documents[place.0];
         let (member, address) = (&mut members[usize::from(at)], to_address(entries));
@@ -356,7 +354,15 @@ pub fn note_document(document: &Value) {
         members.push(MemberRead::default());
         let places = HashedMap::with_capacity_and_hasher(MEMBERS_USUAL, BuildHasherDefault::default());
         let body = document.clone();
-        log.documents.push(DocumentReads { stream, body, members, fingerprint: 0, is_fresh: false, places });
+        log.documents.push(DocumentReads {
+            stream,
+            body,
+            members,
+            fingerprint: 0,
+            is_fresh: false,
+            is_error: false,
+            places,
+        });
         log.kept.push(document.clone());
         log.add_maps((log.documents.len() - 1, 0), document);
     });

@@ -256,6 +256,18 @@ impl Value {
         matches!(self, Self::Null)
     }
 
+    /// Returns true for null, for an empty text or list, and for a map of such values: systems do not tell these apart.
+    #[doc(hidden)]
+    pub fn is_blank(&self) -> bool {
+        match self {
+            Self::Null => true,
+            Self::Text(text) => text.is_empty(),
+            Self::List(items) => items.is_empty(),
+            Self::Map(entries) => entries.values().all(Self::is_blank),
+            _ => false,
+        }
+    }
+
     /// Returns the name of its type, for people.
     pub fn kind_name(&self) -> &'static str {
         match self {

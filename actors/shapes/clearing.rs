@@ -13,8 +13,8 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
 use crate::fields::{FieldLoss, WitnessRequest};
-use crate::member::{Deviation, FAMILIAR, KNOWN, MemberShape, PATIENCE};
-use crate::names::{is_similar, is_token};
+use crate::member::{Deviation, FAMILIAR, Finding, KNOWN, MemberShape, PATIENCE, Reach};
+use crate::names::is_similar;
 use crate::stream::Visit;
 use crate::system::{HeldDocument, SystemShapes, SystemState};
 
@@ -85,32 +85,6 @@ impl SystemState {
         let suspects = suspects.filter(|one| one.value.is_some() || self.get_member(one).seen_at <= since);
         suspects.max_by_key(|one| (self.get_member(one).suspicion.is_some(), one.unbroken))
     }
-
-    /// Returns the likely new path of an absent member. Its own stream may be too young to know which names are new.
-    fn guess_successor(&self, absent: &AbsentMember) -> Option<SmolStr> {
-        let own = self.get_member(absent);
-        let had_it = self.streams.values().flat_map(|stream| {
-            let namesakes = stream.members.iter().filter(|one| one.name == own.name && one.counts.values > 0);
-            namesakes
-                .filter_map(|one| Some((one.counts.values, stream.members[one.parent].names.as_deref()?)))
-        });
-        let names = had_it.max_by_key(|(values, _)| *values).map(|(_, names)| names);
-        let map = absent.read.lacking.as_ref()?;
-        let others = || map.iter().filter(|(name, _)| is_token(name));
-        let likely = |(name, value): (&SmolStr, _)| {
-            own.find_nested(name, value).or_else(|| is_similar(&own.name, name).then(|| name.clone()))
-        };
-        let new: Vec<_> = others().filter(|(name, _)| names.is_some_and(|names| !names.has(name))).collect();
-        others().find_map(likely).or_else(|| <[_; 1]>::try_from(new).ok().map(|[(name, _)]| name.clone()))
-    }
-
-    /// Returns true if any stream has had a member of this name.
-    fn has_seen(&self, name: &str) -> bool {
-        self.streams
-            .values()
-            .flat_map(|stream| &stream.members)
-            .any(|one| one.name == name && one.counts.values > 0)
-    }
 }
 
 impl SystemShapes {
@@ -118,10 +92,10 @@ impl SystemShapes {
     pub fn list_absences(&self, log: &ReadLog) -> Option<Absences> {
         self.passed.get().filter(|passed| passed.has_master_data)?;
         let mut found = Absences::default();
-        let is_absent = |read: &MemberRead| read.present == 0 && read.lacking.is_some() && read.name != ITEMS;
+        let is_absent = |read: &MemberRead| read.is_absent() && read.name != ITEMS;
         let is_unnamed =
             |read: &MemberRead| !read.values.is_empty() && read.values.iter().all(|one| !one.is_named);
-        for document in &log.documents {
+        for document in log.documents.iter().filter(|document| !document.is_error) {
             let empty = document.members.iter().filter(|read| read.kinds == ValueKinds::EMPTY);
             found.empty.extend(empty.map(|read| read.name.clone()));
             if !document.members.iter().any(|read| is_absent(read) || is_unnamed(read)) {
@@ -130,15 +104,11 @@ impl SystemShapes {
             let mut state = self.state.lock();
             state.borrow_shapes(document, self);
             let stream = state.find_stream(&document.stream)?;
-            for (read, at) in document.members.iter().zip(stream.locate(document, &self.free)) {
+            for (read, at) in document.members.iter().zip(stream.locate(document, self)) {
                 let Some((at, member)) = at.map(|at| (at, &stream.members[at])) else { continue };
                 let is_novel = is_unnamed(read) && (member.is_always_named() || member.suspicion.is_some());
                 if (is_absent(read) || is_novel) && !member.is_free && !member.is_waived {
-                    let unbroken = if is_novel || member.counts.absent <= member.run.0 {
-                        member.counts.values
-                    } else {
-                        0
-                    };
+                    let unbroken = if is_novel || member.is_unbroken() { member.counts.values } else { 0 };
                     let value = read.values.first().filter(|_| is_novel).map(|one| one.text.clone());
                     found.members.push(AbsentMember {
                         stream: document.stream.clone(),
@@ -165,37 +135,36 @@ impl SystemShapes {
         let since = visit.held_since.unwrap_or(Timestamp(i64::MAX));
         losses.iter().find_map(|(loss, field)| {
             let suspect = state.find_suspect(absences, (*loss, field), record.is_some(), since)?;
-            let successor = state.guess_successor(suspect).filter(|_| suspect.value.is_none());
-            let known = state.get_member(suspect).suspicion.as_deref();
+            let member = state.get_member(suspect);
+            let deviation = match &suspect.value {
+                Some(value) => Deviation::of_value(value),
+                None => Deviation::Missing { successor: state.guess_successor(member, &suspect.read) },
+            };
+            let known = member.suspicion.as_deref();
+            let (known_reach, is_firm) = (known.map(|one| one.reach), known.is_some_and(|one| one.is_firm));
             // The field that has made a suspicion firm stays its subject.
-            let firm =
-                known.filter(|one| one.is_firm && one.held_at.is_some()).map(|one| one.deviation.clone());
-            let is_asked = firm.is_some() || state.witnesses.iter().any(|(known, _)| known.field == *field);
+            let is_settled = is_firm && known.is_some_and(|one| one.held_at.is_some());
+            let is_asked = is_settled || state.witnesses.iter().any(|(known, _)| known.field == *field);
             if let Some(record) = record.filter(|_| !is_asked) {
-                state.witnesses.push((
-                    WitnessRequest { record: record.clone(), field: field.clone(), loss: *loss },
-                    None,
-                ));
+                let request = WitnessRequest { record: record.clone(), field: field.clone(), loss: *loss };
+                state.witnesses.push((request, None));
             }
+            let is_usual = suspect.value.is_none()
+                && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN };
+            let is_strict = is_usual || known_reach > Some(Reach::LossesForAWhile);
             let stream = state.streams.get_mut(&suspect.stream)?;
-            let member = &mut stream.members[suspect.at];
-            let is_strict = member.suspicion.as_ref().is_some_and(|known| !known.is_lenient)
-                || (suspect.value.is_none()
-                    && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN });
-            member.run.1 += u32::from(visit.held_since.is_none() && record.is_none());
-            let is_firm =
-                member.run.1 >= CLEARED_MAX || member.suspicion.as_ref().is_some_and(|known| known.is_firm);
+            let cleared = &mut stream.members[suspect.at].run.1;
+            *cleared += u32::from(visit.held_since.is_none() && record.is_none());
+            let is_firm = is_firm || *cleared >= CLEARED_MAX;
             if record.is_none() && !is_strict && !is_firm && visit.now.since(since) >= PATIENCE {
                 return None;
             }
-            let value =
-                suspect.value.clone().map(|value| if is_token(&value) { value } else { SmolStr::default() });
-            let deviation = (
-                firm.unwrap_or_else(|| Deviation::Clearing { field: field.clone(), successor, value }),
-                is_firm,
-            );
-            stream.suspect(suspect.at, deviation, &suspect.read, visit.held_since.is_none(), visit);
-            stream.members[suspect.at].suspicion.as_mut()?.is_lenient = !is_strict;
+            let reach = if is_strict { Reach::Losses } else { Reach::LossesForAWhile };
+            let is_new = visit.held_since.is_none() && known_reach != Some(Reach::All);
+            stream.suspect(suspect.at, Finding { deviation, reach, is_firm }, &suspect.read, is_new, visit);
+            if !is_settled {
+                stream.members[suspect.at].suspicion.as_mut()?.field = Some(field.clone());
+            }
             Some(HeldDocument { label: stream.write_label(suspect.at)? })
         })
     }
@@ -206,9 +175,7 @@ impl SystemShapes {
         witnesses.retain(|(request, _)| {
             let mut suspicions =
                 streams.values().flat_map(|one| &one.members).filter_map(|one| one.suspicion.as_ref());
-            suspicions.any(
-                |one| matches!(&one.deviation, Deviation::Clearing { field, .. } if *field == request.field),
-            )
+            suspicions.any(|one| one.field.as_ref() == Some(&request.field))
         });
         let due =
             witnesses.iter_mut().filter(|(_, asked_at)| asked_at.is_none_or(|at| now.since(at) >= ASK_EVERY));
@@ -223,16 +190,21 @@ impl SystemShapes {
     /// record with a value in it.
     pub fn hear_witnesses(&self, field: &SmolStr, has_field: Option<bool>, asked_at: Timestamp) {
         let state = &mut *self.state.lock();
-        let is_about = |deviation: &Deviation| matches!(deviation, Deviation::Clearing { field: own, .. } if own == field);
         let mut is_proven = has_field != Some(false);
         for member in state.streams.values_mut().flat_map(|stream| &mut stream.members) {
-            let Some(suspicion) = member.suspicion.as_mut().filter(|one| is_about(&one.deviation)) else {
+            let Some(suspicion) = member.suspicion.as_mut().filter(|one| one.field.as_ref() == Some(field))
+            else {
                 continue;
             };
             match has_field {
                 Some(false) => suspicion.is_firm = true,
-                None if !suspicion.is_lenient || suspicion.is_firm => is_proven = false,
-                _ => member.tolerate(asked_at),
+                None if suspicion.reach > Reach::LossesForAWhile || suspicion.is_firm => is_proven = false,
+                // A vendor may send the old form for some records, and the new one for others.
+                _ if suspicion.reach == Reach::All && suspicion.is_firm => is_proven = false,
+                _ => {
+                    member.tolerate(asked_at);
+                    state.has_released = true;
+                }
             }
         }
         if is_proven {

@@ -1,6 +1,5 @@
 //! Compares the fields that a system reports with those that it had.
 
-use syncline_expr::trace::ValueKinds;
 use syncline_model::id::EntityId;
 use syncline_model::value::{SmolStr, Value};
 
@@ -26,19 +25,11 @@ pub struct WitnessRequest {
     pub loss: FieldLoss,
 }
 
-fn is_blank(value: &Value) -> bool {
-    match value {
-        Value::Map(entries) => entries.values().all(is_blank),
-        Value::Bool(_) | Value::Int(_) | Value::Decimal(_) => false,
-        other => ValueKinds::of(other) == ValueKinds::EMPTY,
-    }
-}
-
 fn add_losses(path: &str, old: &Value, new: Option<&Value>, losses: &mut Vec<(FieldLoss, SmolStr)>) {
     let loss = match (old, new) {
-        _ if is_blank(old) => return,
+        _ if old.is_blank() => return,
         (_, None) => FieldLoss::Emptied,
-        (_, Some(new)) if is_blank(new) => FieldLoss::Emptied,
+        (_, Some(new)) if new.is_blank() => FieldLoss::Emptied,
         (Value::Map(entries), Some(new @ Value::Map(_))) => {
             return entries
                 .iter()

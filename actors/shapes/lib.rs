@@ -11,23 +11,27 @@
 //! One odd document proves nothing, since systems leave empty members out. So a suspicion ends if a later document is as before, and a
 //! person is told only if it lasts, or if it is *firm*. `member.rs` has these rules, and `clearing.rs` those for a sync's values.
 
+mod answer;
 mod clearing;
 mod fields;
 mod free;
 mod member;
 mod names;
+mod namesakes;
 mod passed;
 mod report;
 mod stored;
 mod stream;
 mod system;
 
+pub use answer::{AnswerVerdict, AnsweredRecord};
 pub use clearing::Absences;
 pub use fields::{FieldLoss, WitnessRequest, list_losses};
+pub use names::Vocabulary;
 pub use passed::ProcessReads;
 pub use report::ShapeChange;
-pub use stream::Visit;
-pub use syncline_expr::trace::{ReadLog, note_declared, note_document};
+pub use stream::{MappingStage, Visit};
+pub use syncline_expr::trace::{ReadLog, hash_text, note_declared, note_document};
 pub use system::{DocumentDoor, HeldDocument, SystemShapes};
 
 #[cfg(test)]

@@ -43,17 +43,42 @@ pub(crate) enum Deviation {
     Retyped { kinds: ValueKinds },
     /// It has the value with this hash, which the mapping does not name. `shown` is the value, if it may be shown.
     NewValue { hash: u16, shown: Option<SmolStr> },
-    /// It is absent, or has the unknown `value`, and this field of a record would lose its own. `value` is empty if it may not be shown.
-    Clearing { field: SmolStr, successor: Option<SmolStr>, value: Option<SmolStr> },
 }
 
 impl Deviation {
     /// Returns the path that an absent member probably has now.
     pub(crate) fn successor(&self) -> Option<&SmolStr> {
-        match self {
-            Self::Missing { successor } | Self::Clearing { successor, .. } => successor.as_ref(),
-            Self::Retyped { .. } | Self::NewValue { .. } => None,
-        }
+        if let Self::Missing { successor } = self { successor.as_ref() } else { None }
+    }
+
+    pub(crate) fn of_value(text: &SmolStr) -> Self {
+        Self::NewValue { hash: hash_value(text), shown: Some(text.clone()).filter(|text| is_token(text)) }
+    }
+}
+
+/// The documents that are held for a deviation, from the fewest to the most.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reach {
+    /// Those by which a field of master data would lose its value, each for at most [`PATIENCE`].
+    LossesForAWhile,
+    /// The same, until the suspicion ends.
+    Losses,
+    /// All that have the deviation.
+    All,
+}
+
+/// A deviation in one document.
+#[derive(Debug)]
+pub(crate) struct Finding {
+    pub(crate) deviation: Deviation,
+    pub(crate) reach: Reach,
+    /// True if it cannot be chance.
+    pub(crate) is_firm: bool,
+}
+
+impl Finding {
+    pub(crate) fn new(deviation: Deviation, is_firm: bool) -> Self {
+        Self { deviation, reach: Reach::All, is_firm }
     }
 }
 
@@ -61,12 +86,13 @@ impl Deviation {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Suspicion {
     pub(crate) deviation: Deviation,
+    pub(crate) reach: Reach,
+    /// The field of master data that would lose its value.
+    pub(crate) field: Option<SmolStr>,
     /// The time since which the oldest document is held.
     pub(crate) since: Timestamp,
     /// True if only a person or a changed mapping ends it.
     pub(crate) is_firm: bool,
-    /// True if its documents go on after [`PATIENCE`].
-    pub(crate) is_lenient: bool,
     /// The texts of the expressions that read the member. If they change, somebody has adapted them.
     pub(crate) readers: Vec<String>,
     /// The number of different documents that it has held on this node.
@@ -78,13 +104,23 @@ pub(crate) struct Suspicion {
 }
 
 impl Suspicion {
+    pub(crate) fn new(Finding { deviation, reach, is_firm }: Finding, since: Timestamp) -> Self {
+        let (field, readers, documents, held_at, tried_at) = Default::default();
+        Self { deviation, reach, field, since, is_firm, readers, documents, held_at, tried_at }
+    }
+
+    /// Returns true if it holds every document that lacks the member.
+    pub(crate) fn holds_all_absences(&self) -> bool {
+        self.reach == Reach::All && matches!(self.deviation, Deviation::Missing { .. })
+    }
+
     /// Returns true if a person is to be told.
     pub(crate) fn is_due(&self, now: Timestamp) -> bool {
-        self.is_firm || (!self.is_lenient && now.since(self.since) >= PATIENCE)
+        self.is_firm || (self.reach > Reach::LossesForAWhile && now.since(self.since) >= PATIENCE)
     }
 }
 
-/// What is known of a member.
+/// The shape of a member.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct MemberShape {
     pub(crate) parent: usize,
@@ -140,20 +176,16 @@ pub(crate) fn hash_value(text: &str) -> u16 {
 }
 
 impl MemberShape {
-    /// Returns how a read differs from the shape, with true if that is firm at once.
-    pub(crate) fn find_deviation(
-        &self,
-        read: &MemberRead,
-        siblings: &Siblings<'_>,
-    ) -> Option<(Deviation, bool)> {
+    /// Returns how a read differs from the shape.
+    pub(crate) fn find_deviation(&self, read: &MemberRead, siblings: &Siblings<'_>) -> Option<Finding> {
         match &read.lacking {
             _ if self.is_free || self.counts.present == 0 => None,
             Some(map) if read.present == 0 => self.find_absence(map, siblings),
-            _ => self.find_new_kind(read).or_else(|| self.find_new_value(read)),
+            _ => self.find_new_kind(read, TYPED).or_else(|| self.find_new_value(read)),
         }
     }
 
-    fn find_absence(&self, map: &Entries, siblings: &Siblings<'_>) -> Option<(Deviation, bool)> {
+    fn find_absence(&self, map: &Entries, siblings: &Siblings<'_>) -> Option<Finding> {
         let MemberCounts { present, absent, values, longest_run, .. } = self.counts;
         let is_new = |name: &str| siblings.names.is_some_and(|names| !names.has(name));
         let new: Vec<_> = map.iter().filter(|(name, _)| is_new(name)).collect();
@@ -161,7 +193,7 @@ impl MemberShape {
         if new.iter().any(|(name, _)| (siblings.is_read)(name)) {
             return None;
         }
-        let missing = |successor, is_firm| Some((Deviation::Missing { successor }, is_firm));
+        let missing = |successor, is_firm| Some(Finding::new(Deviation::Missing { successor }, is_firm));
         let fits = |value: &Value| self.find_unknown_kinds(ValueKinds::of(value)) == ValueKinds::default();
         let new = new.iter().filter(|(name, _)| is_token(name));
         let is_renamed = |name: &str, value| is_similar(&self.name, name) && fits(value);
@@ -183,8 +215,7 @@ impl MemberShape {
         let is_always_there = absent == 0 && (values >= USUAL || is_familiar);
         let (run, _) = self.run;
         let is_mostly_there = present >= USUAL.max(absent.saturating_sub(run));
-        let is_suspected =
-            matches!(self.suspicion.as_deref(), Some(Suspicion { deviation: Deviation::Missing { .. }, .. }));
+        let is_suspected = self.suspicion.as_deref().is_some_and(Suspicion::holds_all_absences);
         let is_gone = is_mostly_there && run >= RUN_MIN.max(longest_run.saturating_mul(3));
         if is_always_there || is_suspected || is_gone { missing(successor, false) } else { None }
     }
@@ -199,10 +230,22 @@ impl MemberShape {
         kinds.without(known.and(ValueKinds::EMPTY))
     }
 
-    fn find_new_kind(&self, read: &MemberRead) -> Option<(Deviation, bool)> {
+    /// Returns the way in which a read differs that may explain why its call has failed. That takes fewer values than otherwise, and only
+    /// one for an absent member that the failure `is_naming`.
+    pub(crate) fn find_cause(&self, read: &MemberRead, is_naming: bool) -> Option<Finding> {
+        let MemberCounts { present, values, .. } = self.counts;
+        let is_usual = present > 0 && self.is_unbroken() && (values >= FAMILIAR || is_naming);
+        match read.is_absent() {
+            _ if self.is_free => None,
+            true => is_usual.then(|| Finding::new(Deviation::Missing { successor: None }, false)),
+            false => self.find_new_kind(read, KNOWN),
+        }
+    }
+
+    fn find_new_kind(&self, read: &MemberRead, typed_min: u32) -> Option<Finding> {
         let (kinds, new) = (read.kinds, self.find_unknown_kinds(read.kinds));
         // A list that has both kinds shows by itself that the member varies.
-        if self.counts.typed < TYPED
+        if self.counts.typed < typed_min
             || new == ValueKinds::default()
             || new != kinds.without(ValueKinds::EMPTY)
         {
@@ -211,7 +254,7 @@ impl MemberShape {
         // `"12.50"` and `1250` can both be read as money. `12.50` is no such danger, and some systems echo the type that they were given.
         let is_amount = self.kinds.and(new).without(ValueKinds::EMPTY)
             == ValueKinds::NUMBER.and(ValueKinds::NUMERIC_TEXT);
-        Some((Deviation::Retyped { kinds: new }, is_amount && !read.has_decimals))
+        Some(Finding::new(Deviation::Retyped { kinds: new }, is_amount && !read.has_decimals))
     }
 
     /// Returns true if the mapping has named all its values, except those of the present run.
@@ -219,29 +262,33 @@ impl MemberShape {
         self.is_novel || (self.counts.named > 0 && self.counts.named >= self.counts.present)
     }
 
+    /// Returns true if no document before the present run has lacked it.
+    pub(crate) fn is_unbroken(&self) -> bool {
+        self.counts.absent <= self.run.0
+    }
+
     /// Returns true if its values are a few that repeat.
     pub(crate) fn is_choice(&self) -> bool {
         self.counts.values >= FAMILIAR && self.values.len() <= VALUES_MAX && self.counts.named > 0
     }
 
-    fn find_new_value(&self, read: &MemberRead) -> Option<(Deviation, bool)> {
+    fn find_new_value(&self, read: &MemberRead) -> Option<Finding> {
         let MemberCounts { present, named, .. } = self.counts;
         let value =
             read.values.iter().find(|one| !one.is_named && !self.values.contains(&hash_value(&one.text)))?;
         let is_respelt = value.near.as_ref().is_some_and(|near| self.values.contains(&hash_value(near)));
         // Where the mapping treats most values alike, one more of them is nothing new.
         let is_unusual = self.is_choice() && named >= USUAL.max(present / 2);
-        let shown = Some(value.text.clone()).filter(|text| is_token(text));
         let is_firm = is_respelt && self.values.len() <= VALUES_MAX;
-        (is_firm || is_unusual)
-            .then(|| (Deviation::NewValue { hash: hash_value(&value.text), shown }, is_firm))
+        (is_firm || is_unusual).then(|| Finding::new(Deviation::of_value(&value.text), is_firm))
     }
 
     /// Returns the number of different documents in a row after which a deviation is no chance; `None` for one that often comes in runs.
-    pub(crate) fn count_for_firm(&self, deviation: &Deviation) -> Option<u32> {
-        match deviation {
+    pub(crate) fn count_for_firm(&self, finding: &Finding) -> Option<u32> {
+        match finding.deviation {
+            _ if finding.reach < Reach::All => None,
             Deviation::Missing { .. } if self.counts.absent > 0 => None,
-            Deviation::NewValue { .. } | Deviation::Clearing { .. } => None,
+            Deviation::NewValue { .. } => None,
             _ => Some(if self.counts.present >= USUAL { 3 } else { 6 }),
         }
     }
@@ -250,11 +297,11 @@ impl MemberShape {
     /// is now worth storing again.
     pub(crate) fn learn(&mut self, read: &MemberRead, maps: u32, now: Timestamp) -> bool {
         let before = (self.kinds, self.values.len(), self.rank());
-        if !read.is_counted && !read.values.is_empty() {
+        if !read.values.is_empty() {
             self.is_novel = self.is_always_named() && read.values.iter().all(|value| !value.is_named);
         }
         let counts = &mut self.counts;
-        if !read.is_counted && read.present > 0 {
+        if read.present > 0 {
             let values = read.present.min(maps.max(1));
             counts.present = counts.present.saturating_add(1);
             counts.values = counts.values.saturating_add(values);
@@ -270,7 +317,7 @@ impl MemberShape {
             counts.longest_run = counts.longest_run.max(self.run.0);
             (self.run, self.seen_at, self.is_waived) = ((0, 0), now, false);
         }
-        if !read.is_counted && read.lacking.is_some() {
+        if read.lacking.is_some() {
             counts.absent = counts.absent.saturating_add(1);
             self.run.0 = self.run.0.saturating_add((read.present == 0).into());
         }
@@ -303,18 +350,19 @@ impl MemberShape {
             }
             Deviation::Retyped { kinds } => self.kinds = self.kinds.and(kinds),
             Deviation::NewValue { hash, .. } => self.add_value(hash),
-            Deviation::Clearing { .. } => {}
         }
     }
 
     /// Ends the suspicion, because the change is as it should be. A new type is learnt anew, so that the way back is a change too.
     pub(crate) fn accept(&mut self, now: Timestamp) {
-        match self.suspicion.as_deref().map(|suspicion| &suspicion.deviation) {
-            Some(Deviation::Missing { .. } | Deviation::Clearing { .. }) => {
+        match self.suspicion.as_deref().map(|suspicion| (&suspicion.deviation, &suspicion.field)) {
+            Some((Deviation::Missing { .. }, _) | (_, Some(_))) => {
                 self.is_novel = false;
                 (self.counts, self.run, self.is_waived) = (MemberCounts::default(), (0, 0), true);
             }
-            Some(Deviation::Retyped { .. }) => (self.kinds, self.counts.typed) = (ValueKinds::default(), 0),
+            Some((Deviation::Retyped { .. }, _)) => {
+                (self.kinds, self.counts.typed) = (ValueKinds::default(), 0)
+            }
             _ => {}
         }
         self.tolerate(now);

@@ -1,6 +1,10 @@
 //! Compares and remembers the names of members.
 
-use syncline_expr::trace::{hash_text, list_letters};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
+
+use syncline_expr::trace::{hash_text, list_letters, list_words};
+use syncline_model::value::SmolStr;
 
 /// Maximum length of a name or value that is shown.
 const TOKEN_MAX: usize = 48;
@@ -30,6 +34,38 @@ pub(crate) fn is_similar(one: &str, other: &str) -> bool {
         length => long.windows(length).any(|part| part == short),
     };
     short == long || (is_part() && !is_numbered())
+}
+
+/// Returns true for the path of a file that may have expressions.
+pub(crate) fn is_definition(path: &str) -> bool {
+    path.ends_with("yaml") && !path.ends_with(".test.yaml")
+}
+
+/// The words of an integration's files. A computed name is watched only if it is made of them, since any other comes from a sender.
+#[derive(Debug, Default)]
+pub struct Vocabulary {
+    files: Arc<BTreeMap<String, String>>,
+    words: OnceLock<BTreeSet<SmolStr>>,
+}
+
+impl Vocabulary {
+    /// Takes the texts of the files, by their paths.
+    pub fn new(files: Arc<BTreeMap<String, String>>) -> Arc<Self> {
+        Arc::new(Self { files, words: OnceLock::new() })
+    }
+
+    /// Returns true if the files have each word of a name, or the two parts of which it is made, as in `name + '_set'`.
+    pub(crate) fn has(&self, name: &str) -> bool {
+        let words = self.words.get_or_init(|| {
+            let texts = self.files.iter().filter(|(path, _)| is_definition(path));
+            texts.flat_map(|(_, text)| list_words(text)).map(SmolStr::from).collect()
+        });
+        let is_known = |word: &str| {
+            let is_joined = |(at, _)| words.contains(&word[at..]) && words.contains(&word[..at]);
+            words.contains(word) || word.match_indices('_').any(is_joined)
+        };
+        name.len() <= 2 * TOKEN_MAX && name.contains(char::is_alphabetic) && list_words(name).all(is_known)
+    }
 }
 
 /// A Bloom filter of the names that a map has had. Its size is fixed whatever a sender puts into its keys, and it keeps none of them.

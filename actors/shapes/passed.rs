@@ -1,10 +1,13 @@
 //! Counts what a process will read of a document that a mapping passes on whole, as with `map: body`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use syncline_expr::Expr;
 use syncline_expr::trace::{note_path, note_reader};
 use syncline_model::value::Value;
+
+use crate::names::Vocabulary;
 
 /// The paths that processes read, by process and by message or effect.
 #[derive(Debug, Default)]
@@ -12,8 +15,10 @@ pub struct ProcessReads {
     paths: BTreeMap<String, BTreeMap<String, Vec<ProcessRead>>>,
     /// True if one of those processes passes its fields on to other systems.
     pub has_master_data: bool,
-    /// For each operation that reads one record of a sync, the one that lists them.
-    pub listed_by: BTreeMap<String, String>,
+    /// For each operation that reads one record of a sync, the others whose results have such records.
+    pub record_operations: BTreeMap<String, BTreeSet<String>>,
+    /// The words of the integration's files.
+    pub vocabulary: Arc<Vocabulary>,
 }
 
 #[derive(Debug)]

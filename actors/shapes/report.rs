@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use syncline_expr::trace::ValueKinds;
+use syncline_expr::trace::{ValueKinds, list_words};
 use syncline_model::time::Timestamp;
 
 use crate::member::{Deviation, MemberShape};
+use crate::names::is_definition;
 use crate::stream::StreamShape;
 use crate::system::SystemShapes;
 
@@ -55,23 +56,20 @@ fn find_line(
     name: &str,
     readers: &[String],
 ) -> Option<String> {
-    fn list_words(text: &str) -> BTreeSet<&str> {
-        text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty()).collect()
-    }
     let reader =
         readers.iter().find(|text| text.contains(&format!(".{name}"))).or_else(|| readers.first())?;
-    let words = list_words(reader);
+    let words: BTreeSet<_> = list_words(reader).collect();
     let name = name.rsplit_once('_').filter(|_| !words.contains(name)).map_or(name, |(stem, _)| stem);
     let chain = reader
         .split(|c: char| !c.is_alphanumeric() && !"_.".contains(c))
         .find(|chain| chain.ends_with(&format!(".{name}")));
-    let files = files.iter().filter(|(path, _)| path.ends_with("yaml") && !path.ends_with(".test.yaml"));
+    let files = files.iter().filter(|(path, _)| is_definition(path));
     let lines =
         files.flat_map(|(path, text)| text.lines().zip(1..).map(move |(line, number)| (path, line, number)));
     let lines = lines
         .filter(|(_, line, _)| line.contains(chain.unwrap_or(name)) && !line.trim_start().starts_with('#'));
     let (path, _, number) = lines.min_by_key(|(path, line, _)| {
-        let own = list_words(line);
+        let own: BTreeSet<_> = list_words(line).collect();
         let is_part = line.contains(reader.as_str()) || reader.contains(line.trim());
         std::cmp::Reverse((path.contains(system), is_part, own.intersection(&words).count()))
     })?;
@@ -83,17 +81,10 @@ impl StreamShape {
     pub(crate) fn write_label(&self, at: usize) -> Option<String> {
         let MemberShape { name, suspicion, .. } = &self.members[at];
         Some(match &suspicion.as_ref()?.deviation {
-            Deviation::Missing { .. } | Deviation::Clearing { value: None, .. } => {
-                format!("`{name}` is missing")
-            }
+            Deviation::Missing { .. } => format!("`{name}` is missing"),
             Deviation::Retyped { kinds } => format!("`{name}` is {} now", describe_kinds(*kinds)),
-            Deviation::NewValue { shown: Some(value), .. }
-            | Deviation::Clearing { value: Some(value), .. }
-                if !value.is_empty() =>
-            {
-                format!("`{name}` has the new value `{value}`")
-            }
-            Deviation::NewValue { .. } | Deviation::Clearing { .. } => format!("`{name}` has a new value"),
+            Deviation::NewValue { shown: Some(value), .. } => format!("`{name}` has the new value `{value}`"),
+            Deviation::NewValue { .. } => format!("`{name}` has a new value"),
         })
     }
 }
@@ -123,20 +114,17 @@ impl SystemShapes {
                 let (Some(suspicion), Some(label)) = (&member.suspicion, stream.write_label(at)) else {
                     continue;
                 };
+                let loss =
+                    suspicion.field.as_ref().map(|field| format!(", which would change the field `{field}`"));
                 let (kind, more) = match &suspicion.deviation {
-                    Deviation::Missing { successor: Some(path) }
-                    | Deviation::Clearing { successor: Some(path), .. } => {
+                    Deviation::Missing { successor: Some(path) } => {
                         ("missing_field", format!("; it is probably `{path}` now"))
                     }
-                    Deviation::Missing { .. } => ("missing_field", String::new()),
-                    Deviation::Clearing { field, value, .. } => {
-                        let kind = if value.is_some() { "new_enum_value" } else { "missing_field" };
-                        (kind, format!(", which would change the field `{field}`"))
-                    }
+                    Deviation::Missing { .. } => ("missing_field", loss.unwrap_or_default()),
                     Deviation::Retyped { .. } => {
                         ("type_change", format!(", and was {}", describe_kinds(member.kinds)))
                     }
-                    Deviation::NewValue { .. } => ("new_enum_value", String::new()),
+                    Deviation::NewValue { .. } => ("new_enum_value", loss.unwrap_or_default()),
                 };
                 readers.push((changes.len(), member.name.clone(), suspicion.readers.clone()));
                 changes.push(ShapeChange {

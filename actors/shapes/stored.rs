@@ -9,7 +9,7 @@ use syncline_expr::trace::ValueKinds;
 use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
-use crate::member::{Deviation, MemberCounts, MemberShape, Suspicion};
+use crate::member::{Deviation, Finding, MemberCounts, MemberShape, Reach, Suspicion};
 use crate::names::NameFilter;
 use crate::system::SystemShapes;
 
@@ -32,25 +32,17 @@ fn write_ints(ints: impl IntoIterator<Item = impl Into<i64>>) -> Value {
 impl Suspicion {
     fn to_value(&self) -> Value {
         let text = |text: &Option<SmolStr>| text.clone().map_or(Value::Null, Value::Text);
-        let (kind, number, text) = match &self.deviation {
-            Deviation::Missing { .. } => ("missing", 0, Value::Null),
+        let (kind, number, detail) = match &self.deviation {
+            Deviation::Missing { successor } => ("missing", 0, text(successor)),
             Deviation::Retyped { kinds } => ("retyped", kinds.0.into(), Value::Null),
             Deviation::NewValue { hash, shown } => ("new_value", (*hash).into(), text(shown)),
-            Deviation::Clearing { field, .. } => ("clearing", 0, Value::Text(field.clone())),
         };
         Value::map([
             ("kind", Value::from(kind)),
             ("number", Value::Int(number)),
-            ("text", text),
-            (
-                "value",
-                if let Deviation::Clearing { value: Some(value), .. } = &self.deviation {
-                    Value::Text(value.clone())
-                } else {
-                    Value::Null
-                },
-            ),
-            ("successor", self.deviation.successor().cloned().map_or(Value::Null, Value::Text)),
+            ("text", detail),
+            ("field", text(&self.field)),
+            ("holds_all", Value::Bool(self.reach == Reach::All)),
             ("since", Value::Int(self.since.0)),
             ("is_firm", Value::Bool(self.is_firm)),
             ("readers", Value::list(self.readers.iter().map(|text| Value::from(text.as_str())))),
@@ -59,23 +51,18 @@ impl Suspicion {
 
     fn from_value(value: &Value) -> Option<Self> {
         let (number, text) = (value.get("number"), read_text(value, "text"));
-        let successor = read_text(value, "successor");
         let deviation = match value.get("kind")?.as_text()? {
-            "missing" => Deviation::Missing { successor },
+            "missing" => Deviation::Missing { successor: text },
             "retyped" => Deviation::Retyped { kinds: ValueKinds(read_int(number)) },
             "new_value" => Deviation::NewValue { hash: read_int(number), shown: text },
-            "clearing" => Deviation::Clearing { field: text?, successor, value: read_text(value, "value") },
             _ => return None,
         };
+        let reach = if value.get("holds_all")?.as_bool()? { Reach::All } else { Reach::Losses };
+        let finding = Finding { deviation, reach, is_firm: value.get("is_firm")?.as_bool()? };
         Some(Self {
-            deviation,
-            since: Timestamp(read_int(value.get("since"))),
-            is_firm: value.get("is_firm")?.as_bool()?,
-            is_lenient: false,
+            field: read_text(value, "field"),
             readers: read_list(value, "readers").iter().map(Value::to_plain_text).collect(),
-            documents: 0,
-            held_at: None,
-            tried_at: None,
+            ..Self::new(finding, Timestamp(read_int(value.get("since"))))
         })
     }
 }

@@ -5,8 +5,9 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
 use crate::free::FreeMembers;
-use crate::member::{Deviation, MemberShape, Siblings, Suspicion, TYPED, USUAL, hash_value};
+use crate::member::{Deviation, Finding, MemberShape, Reach, Siblings, Suspicion, TYPED, USUAL, hash_value};
 use crate::names::is_token;
+use crate::system::SystemShapes;
 
 /// Maximum number of members of a stream. Their names come from the integration's files, so only those can reach it.
 const MEMBERS_MAX: usize = 1024;
@@ -27,8 +28,21 @@ pub struct Visit {
     pub now: Timestamp,
     /// The time since which the document, or the call that has brought it, is held.
     pub held_since: Option<Timestamp>,
-    /// False if its mapping has failed. Nothing is learnt from it then.
-    pub is_mapped: bool,
+    /// A hash of the record for which it was asked, or zero. Equal answers about different records each count.
+    pub subject: u64,
+    /// How far its mapping has come.
+    pub stage: MappingStage,
+}
+
+/// The progress of a mapping. Only a complete one is learnt from, because a later step may show that the document was not in order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MappingStage {
+    /// More steps follow, which may read more of the document.
+    Partial,
+    /// It has its result.
+    Complete,
+    /// It has failed.
+    Failed,
 }
 
 #[derive(Debug)]
@@ -85,12 +99,15 @@ impl StreamShape {
     }
 
     /// Returns the index of each member that was read.
-    pub(crate) fn locate(&mut self, document: &DocumentReads, free: &FreeMembers) -> Vec<Option<usize>> {
+    pub(crate) fn locate(&mut self, document: &DocumentReads, shapes: &SystemShapes) -> Vec<Option<usize>> {
         let mut places: Vec<Option<usize>> = Vec::with_capacity(document.members.len());
         places.push(Some(0));
         for read in &document.members[1..] {
             let known = self.places.get(&read.path_hash).copied();
-            places.push(known.or_else(|| self.find_or_add(places[read.parent]?, &read.name, free)));
+            let is_ours =
+                || !read.is_computed || shapes.passed.get().is_some_and(|all| all.vocabulary.has(&read.name));
+            let parent = || places[read.parent].filter(|_| is_ours());
+            places.push(known.or_else(|| self.find_or_add(parent()?, &read.name, &shapes.free)));
         }
         places
     }
@@ -100,18 +117,14 @@ impl StreamShape {
         &mut self,
         document: &mut DocumentReads,
         visit: Visit,
-        free: &FreeMembers,
+        shapes: &SystemShapes,
     ) -> StreamVerdict {
-        let places = self.locate(document, free);
-        let slot =
-            &mut self.recent[usize::try_from(document.fingerprint % RECENT as u64).unwrap_or_default()];
-        let is_continued = document.members[0].is_counted;
+        let places = self.locate(document, shapes);
+        let fingerprint = document.fingerprint ^ visit.subject;
+        let slot = usize::try_from(fingerprint % RECENT as u64).unwrap_or_default();
         // Some answers are always the same, and their types are learnt all the same.
         let is_young = self.members[0].counts.present < TYPED;
-        let is_new = (is_continued
-            || is_young
-            || std::mem::replace(slot, document.fingerprint) != document.fingerprint)
-            && visit.held_since.is_none();
+        let is_new = (is_young || self.recent[slot] != fingerprint) && visit.held_since.is_none();
         let mut verdict = StreamVerdict::default();
         let reads = || document.members.iter().zip(&places).filter_map(|(read, at)| Some((read, (*at)?)));
         for (read, at) in reads().skip(1).filter(|(read, _)| read.name != ITEMS) {
@@ -124,25 +137,28 @@ impl StreamShape {
             let member = &self.members[at];
             let siblings =
                 Siblings { names: self.members[member.parent].names.as_deref(), is_read: &is_read };
-            if let Some((deviation, is_firm)) = member.find_deviation(read, &siblings) {
-                if self.suspect(at, (deviation, is_firm), read, is_new, visit) {
+            if let Some(finding) = member.find_deviation(read, &siblings) {
+                if self.suspect(at, finding, read, is_new, visit) {
                     verdict.held_for.get_or_insert(at);
                 } else {
                     verdict.has_released = true;
                 }
-            } else if member.suspicion.is_some() {
+            } else if member.suspicion.is_some() && visit.stage != MappingStage::Partial {
                 verdict.has_released |= self.weigh_evidence(at, read, &is_read, is_new, visit.now);
             }
         }
-        if verdict.held_for.is_none() && visit.is_mapped && (is_new || visit.held_since.is_some()) {
+        let fits = verdict.held_for.is_none() && visit.stage == MappingStage::Complete;
+        if fits || verdict.held_for.is_some() {
+            self.recent[slot] = fingerprint;
+        }
+        if fits && (is_new || visit.held_since.is_some()) {
             for (read, at) in reads() {
                 self.learn(at, read, document.members[read.parent].maps.0, visit.now);
             }
         }
-        if verdict.held_for.is_none() && visit.is_mapped && visit.held_since.is_some() {
+        if fits && visit.held_since.is_some() {
             self.forget_mended(visit.now);
         }
-        document.members.iter_mut().for_each(|read| read.is_counted = true);
         document.is_fresh = false;
         verdict
     }
@@ -153,7 +169,8 @@ impl StreamShape {
         for member in &mut self.members {
             let is_mended = |one: &mut Box<Suspicion>| {
                 one.held_at.is_none()
-                    && matches!(one.deviation, Deviation::Missing { .. } | Deviation::NewValue { .. })
+                    && one.reach == Reach::All
+                    && !matches!(one.deviation, Deviation::Retyped { .. })
             };
             if member.suspicion.take_if(is_mended).is_some() {
                 (member.settled_at, self.is_dirty) = (now, true);
@@ -165,22 +182,22 @@ impl StreamShape {
     pub(crate) fn suspect(
         &mut self,
         at: usize,
-        (deviation, is_firm): (Deviation, bool),
+        finding: Finding,
         read: &MemberRead,
         is_new: bool,
         visit: Visit,
     ) -> bool {
         let member = &mut self.members[at];
-        let (firm_at, since) = (member.count_for_firm(&deviation), visit.held_since.unwrap_or(visit.now));
+        let (firm_at, since) = (member.count_for_firm(&finding), visit.held_since.unwrap_or(visit.now));
         let list_readers =
             || read.reader.as_ref().map(|expr| expr.list_sources_naming(&read.name)).unwrap_or_default();
         let is_same = |known: &Suspicion| {
-            std::mem::discriminant(&known.deviation) == std::mem::discriminant(&deviation)
+            std::mem::discriminant(&known.deviation) == std::mem::discriminant(&finding.deviation)
         };
         // Files change only with a restart, so this is asked once. A member that is still missing is never mended by reading it.
         if let Some(known) =
             member.suspicion.as_deref().filter(|known| is_same(known) && known.held_at.is_none())
-            && matches!(deviation, Deviation::Retyped { .. })
+            && matches!(finding.deviation, Deviation::Retyped { .. })
             && known.readers != list_readers()
         {
             member.accept(visit.now);
@@ -188,28 +205,24 @@ impl StreamShape {
             return false;
         }
         member.suspicion.take_if(|known| !is_same(known));
-        let suspicion = member.suspicion.get_or_insert_with(|| {
-            let (readers, deviation) = (Vec::new(), deviation.clone());
-            let (is_lenient, documents, held_at, tried_at) = (false, 0, None, None);
-            Box::new(Suspicion {
-                deviation,
-                since,
-                is_firm,
-                is_lenient,
-                readers,
-                documents,
-                held_at,
-                tried_at,
-            })
-        });
+        let suspicion = match member.suspicion.as_deref_mut() {
+            Some(known) => {
+                if finding.reach >= known.reach
+                    && finding.deviation != (Deviation::Missing { successor: None })
+                {
+                    known.deviation = finding.deviation;
+                }
+                (known.reach, known.is_firm) =
+                    (known.reach.max(finding.reach), known.is_firm || finding.is_firm);
+                known
+            }
+            None => member.suspicion.insert(Box::new(Suspicion::new(finding, since))),
+        };
         if suspicion.held_at.is_none() {
             suspicion.readers = list_readers();
         }
-        if deviation != (Deviation::Missing { successor: None }) {
-            suspicion.deviation = deviation;
-        }
         suspicion.documents += u32::from(is_new || suspicion.documents == 0);
-        suspicion.is_firm |= is_firm || firm_at.is_some_and(|count| suspicion.documents >= count);
+        suspicion.is_firm |= firm_at.is_some_and(|count| suspicion.documents >= count);
         suspicion.since = suspicion.since.min(since);
         (suspicion.held_at, suspicion.tried_at) = (Some(visit.now), suspicion.tried_at.or(Some(visit.now)));
         true
@@ -227,9 +240,10 @@ impl StreamShape {
         let member = &mut self.members[at];
         let Some(suspicion) = member.suspicion.as_deref_mut() else { return false };
         let (is_as_before, successor) = match &suspicion.deviation {
-            Deviation::Missing { successor } => (read.present > 0, successor.clone()),
-            Deviation::Clearing { value: Some(_), .. } => (read.values.iter().any(|one| one.is_named), None),
-            Deviation::Clearing { .. } => {
+            Deviation::Missing { successor } if suspicion.reach == Reach::All => {
+                (read.present > 0, successor.clone())
+            }
+            Deviation::Missing { .. } => {
                 // Whatever the witnesses have said, the system still sends it.
                 suspicion.is_firm &= read.present == 0 || !is_new;
                 (read.present > 0, None)
@@ -262,7 +276,7 @@ impl StreamShape {
     fn learn(&mut self, at: usize, read: &MemberRead, maps: u32, now: Timestamp) {
         let member = &mut self.members[at];
         if let (_, Some(map)) = &read.maps {
-            if read.present == 0 && !read.is_counted {
+            if read.present == 0 {
                 // The document itself, or the items of a list.
                 member.counts.present = member.counts.present.saturating_add(1);
             }

@@ -6,16 +6,15 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use syncline_expr::trace::{DocumentReads, ITEMS, ReadLog};
+use syncline_expr::trace::{DocumentReads, ReadLog, list_words};
 use syncline_model::document::Item;
 use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::fields::WitnessRequest;
 use crate::free::FreeMembers;
-use crate::member::{Deviation, FAMILIAR, MemberShape};
 use crate::passed::ProcessReads;
-use crate::stream::{StreamShape, Visit};
+use crate::stream::{MappingStage, StreamShape, Visit};
 
 /// Maximum number of streams of a system. Their names come from the integration's files.
 const STREAMS_MAX: usize = 2048;
@@ -70,73 +69,6 @@ impl SystemState {
         }
         self.streams.get_mut(name)
     }
-
-    /// Gives the members of a sync's reading what its listing has learnt of them. A reading is rare, and must not be the last to know.
-    pub(crate) fn borrow_shapes(&mut self, document: &DocumentReads, shapes: &SystemShapes) -> Option<()> {
-        let find_operation = |stream: &str| stream.split(' ').next().unwrap_or_default().to_owned();
-        let listed_by = &shapes.passed.get().filter(|passed| passed.has_master_data)?.listed_by;
-        let list = listed_by.get(&find_operation(&document.stream))?;
-        let places = self.find_stream(&document.stream)?.locate(document, &shapes.free);
-        for at in places.into_iter().flatten().skip(1) {
-            let stream = &self.streams[&document.stream];
-            let (own, around) = (&stream.members[at], &stream.members[stream.members[at].parent].name);
-            if own.counts.present >= FAMILIAR || own.counts.absent > own.run.0 || own.settled_at.0 > 0 {
-                continue;
-            }
-            let listings = self
-                .streams
-                .iter()
-                .filter(|(name, _)| find_operation(name) == *list)
-                .map(|(_, one)| &one.members);
-            let namesakes = listings.flat_map(|all| {
-                all.iter().filter(|one| one.name == own.name).map(move |one| (one, &all[one.parent]))
-            });
-            let namesakes = namesakes.filter(|(_, parent)| parent.name == *around || parent.name == ITEMS);
-            let best = namesakes
-                .filter(|(one, _)| one.counts.values > own.counts.values)
-                .max_by_key(|(one, _)| one.counts.values);
-            let Some((known, names)) = best.map(|(one, parent)| (one.clone(), parent.names.clone())) else {
-                continue;
-            };
-            let members = &mut self.streams.get_mut(&document.stream)?.members;
-            let own = &mut members[at];
-            (own.counts, own.kinds, own.values) = (known.counts, known.kinds.and(own.kinds), known.values);
-            (own.run.0, own.is_novel) = (known.run.0, known.is_novel);
-            let parent = own.parent;
-            if let Some(names) = names {
-                members[parent].names.get_or_insert_default().merge(&names);
-            }
-        }
-        Some(())
-    }
-
-    /// Returns the label of a member that is gone from another stream, if a document lacks it too. Its own stream may be too rare to tell.
-    fn find_shared_change(&mut self, document: &DocumentReads, free: &FreeMembers) -> Option<String> {
-        if !self.has_held {
-            return None;
-        }
-        let stream = self.find_stream(&document.stream)?;
-        let places = stream.locate(document, free);
-        let is_new = |member: &MemberShape| {
-            member.counts.absent == 0 && !member.is_free && !member.is_waived && member.suspicion.is_none()
-        };
-        let lacking = document
-            .members
-            .iter()
-            .zip(places)
-            .filter(|(read, _)| read.present == 0 && read.lacking.is_some());
-        let names: Vec<_> = lacking
-            .filter(|(_, at)| at.is_some_and(|at| is_new(&stream.members[at])))
-            .map(|(read, _)| &read.name)
-            .collect();
-        let is_gone = |member: &MemberShape| {
-            let suspicion = member.suspicion.as_deref().filter(|_| names.contains(&&member.name));
-            suspicion.is_some_and(|one| {
-                one.is_firm && one.tried_at.is_some() && matches!(one.deviation, Deviation::Missing { .. })
-            })
-        };
-        self.streams.values().find_map(|stream| stream.write_label(stream.members.iter().position(is_gone)?))
-    }
 }
 
 /// The shapes of what one source or connector gets from its system. They watch nothing until a node has loaded the stored ones.
@@ -188,14 +120,18 @@ impl SystemShapes {
     /// Compares what was read since the last time with the shapes. Returns why the documents must wait, or else learns from them.
     pub fn judge(&self, log: &mut ReadLog, visit: Visit) -> Option<HeldDocument> {
         let mut held = None;
-        for document in log.documents.iter_mut().filter(|document| document.is_fresh) {
+        let is_complete = visit.stage == MappingStage::Complete;
+        let is_due = |one: &&mut DocumentReads| {
+            !one.is_error && (one.is_fresh || (is_complete && one.members.len() > 1))
+        };
+        for document in log.documents.iter_mut().filter(is_due) {
             let mut state = self.state.lock();
             state.borrow_shapes(document, self);
-            if let Some(label) = state.find_shared_change(document, &self.free) {
+            if let Some(label) = state.find_shared_change(document, self) {
                 return Some(HeldDocument { label });
             }
             let Some(stream) = state.find_stream(&document.stream) else { continue };
-            let verdict = stream.judge(document, visit, &self.free);
+            let verdict = stream.judge(document, visit, self);
             held = held.or_else(|| Some(HeldDocument { label: stream.write_label(verdict.held_for?)? }));
             state.has_released |= verdict.has_released;
             state.has_held |= held.is_some();
@@ -203,34 +139,18 @@ impl SystemShapes {
         held
     }
 
-    /// Returns why a call waits whose mapping has failed with `problem`, if it lacks a member that every answer so far had. Few
-    /// answers are enough if the problem names the member.
-    pub fn judge_failure(&self, log: &ReadLog, problem: &str, visit: Visit) -> Option<HeldDocument> {
-        let path = problem
-            .split_once("there is no `")
-            .and_then(|(_, rest)| rest.split('`').next())
-            .unwrap_or_default();
+    /// Returns why a call waits that has failed with `problem`, if a change of its answers may be the cause.
+    pub(crate) fn judge_failure(&self, log: &ReadLog, problem: &str, visit: Visit) -> Option<HeldDocument> {
         let mut state = self.state.lock();
-        log.documents.iter().rev().find_map(|document| {
+        log.documents.iter().rev().filter(|document| !document.is_error).find_map(|document| {
             let stream = state.find_stream(&document.stream)?;
-            let (read, at) =
-                document.members.iter().zip(stream.locate(document, &self.free)).find_map(|(read, at)| {
-                    let member = &stream.members[at?];
-                    let is_usual = member.counts.present > 0 && member.counts.absent == 0 && !member.is_free;
-                    let is_cause = read.present == 0
-                        && read.lacking.is_some()
-                        && (member.counts.values >= FAMILIAR
-                            || path.split('.').any(|name| name == read.name));
-                    (is_usual && is_cause).then_some((read, at?))
-                })?;
-            stream.suspect(
-                at,
-                (Deviation::Missing { successor: None }, false),
-                read,
-                visit.held_since.is_none(),
-                visit,
-            );
-            Some(HeldDocument { label: stream.write_label(at)? })
+            let mut reads = document.members.iter().zip(stream.locate(document, self)).skip(1);
+            let (read, at, finding) = reads.find_map(|(read, at)| {
+                let is_naming = list_words(problem).any(|word| word == read.name);
+                Some((read, at?, stream.members[at?].find_cause(read, is_naming)?))
+            })?;
+            let is_held = stream.suspect(at, finding, read, visit.held_since.is_none(), visit);
+            Some(HeldDocument { label: stream.write_label(at).filter(|_| is_held)? })
         })
     }
 

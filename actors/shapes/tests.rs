@@ -21,6 +21,7 @@ struct System {
     mapping: Expr,
     now: Timestamp,
     sent: u32,
+    subject: u64,
 }
 
 impl System {
@@ -40,10 +41,14 @@ impl System {
             (ProcessReads::default(), Expr::compile("data.whole.fax", &Names::new(["data"])).unwrap());
         passed.add_expressions(("customer", "seen"), "data", &[reader]);
         passed.has_master_data = true;
-        passed.listed_by.insert("get".to_owned(), "list".to_owned());
+        passed.record_operations.insert("get".to_owned(), ["list".to_owned()].into());
+        let files = [("system.yaml", mapping), ("caller.yaml", "with: {kind: \"'Customer'\"}")];
+        passed.vocabulary = Vocabulary::new(
+            BTreeMap::from(files.map(|(path, text)| (path.to_owned(), text.to_owned()))).into(),
+        );
         shapes.activate(passed);
         let mapping = Expr::compile(mapping, &Names::new(["body"])).unwrap();
-        Self { shapes, mapping, now: Timestamp(1_000_000), sent: 0 }
+        Self { shapes, mapping, now: Timestamp(1_000_000), sent: 0, subject: 0 }
     }
 
     /// Stores its shapes, and starts again with this mapping.
@@ -80,7 +85,8 @@ impl System {
 
     fn send_again(&mut self, members: &str, held_since: Option<Timestamp>) -> Option<String> {
         let (mut log, mapped) = self.trace(members);
-        let visit = Visit { now: self.now, held_since, is_mapped: mapped.is_some() };
+        let stage = if mapped.is_some() { MappingStage::Complete } else { MappingStage::Failed };
+        let visit = Visit { now: self.now, held_since, subject: self.subject, stage };
         self.shapes.judge(&mut log, visit).map(|held| held.label)
     }
 
@@ -92,14 +98,22 @@ impl System {
     /// Sends a record whose copy has a phone number.
     fn sync(&mut self, members: &str, can_read: bool, held_since: Option<Timestamp>) -> Option<String> {
         let (mut log, mapped) = self.trace(members);
-        let (absences, visit) =
-            (self.shapes.list_absences(&log), Visit { now: self.now, held_since, is_mapped: true });
-        assert_eq!(self.shapes.judge(&mut log, visit), None);
+        let (absences, visit) = (
+            self.shapes.list_absences(&log),
+            Visit { now: self.now, held_since, subject: 0, stage: MappingStage::Complete },
+        );
         let cleared = list_losses(&mapped.unwrap(), &json(r#"{"phone": "+49 40 1"}"#));
-        let record = EntityId::new("customer", "1").unwrap();
-        self.shapes
-            .judge_clearing(&absences?, &cleared, Some(&record).filter(|_| can_read), visit)
-            .map(|held| held.label)
+        if !can_read {
+            assert_eq!(self.shapes.judge(&mut log, visit), None);
+            return self.shapes.judge_clearing(&absences?, &cleared, None, visit).map(|held| held.label);
+        }
+        let id = &EntityId::new("customer", "1").unwrap();
+        let record =
+            AnsweredRecord { id, is_read: true, losses: absences.map(|absences| (absences, cleared)) };
+        match self.shapes.judge_answers(&mut log, None, Some(&record), visit) {
+            AnswerVerdict::Held(held) => Some(held.label),
+            _ => None,
+        }
     }
 
     fn list_due(&self) -> Vec<String> {
@@ -156,6 +170,16 @@ fn members_are_followed_through_loops_variables_merges_and_computed_names() {
 }
 
 #[test]
+fn a_computed_name_is_watched_if_any_file_has_it() {
+    let (usual, renamed) = (
+        r#""kind": "Customer", "Customer": {"fax": "1"}"#,
+        r#""kind": "Customer", "Customer": {"telefax": "1"}"#,
+    );
+    let mut system = System::new("[body.id, default(body[body.kind].fax, null)]").learn(3, usual);
+    assert_eq!(system.send(renamed).unwrap(), "`fax` is missing");
+}
+
+#[test]
 fn of_a_document_that_is_passed_on_whole_the_members_count_that_its_process_reads() {
     let mut system = System::new("{'id': body.id, 'whole': body}").learn(3, r#""fax": "1", "phone": "2""#);
     assert_eq!(system.send(r#""fax": "1", "telephone": "2""#), None);
@@ -166,6 +190,15 @@ fn of_a_document_that_is_passed_on_whole_the_members_count_that_its_process_read
 fn one_record_that_comes_again_and_again_makes_no_member_usual() {
     let mut system = System::new("[body.status, default(body.phone, null)]").learn(300, USUAL);
     assert_eq!(system.send(r#""status": "open""#), None);
+}
+
+#[test]
+fn equal_answers_about_different_records_each_count() {
+    let mut system = System::new("[body.status, default(body.phone, null)]");
+    for subject in 1..=200 {
+        system = System { subject, ..system }.learn(1, USUAL);
+    }
+    assert_eq!(system.send(r#""status": "paid""#).unwrap(), "`phone` is missing");
 }
 
 #[test]
@@ -293,6 +326,19 @@ fn an_absent_member_empties_a_field_only_on_the_word_of_a_witness() {
 }
 
 #[test]
+fn witnesses_settle_at_once_the_absence_of_a_member_that_was_always_there() {
+    let without = r#""total": "1", "status": "paid""#;
+    for has_field in [true, false] {
+        let mut system = System::new(CUSTOMER).learn(200, USUAL);
+        assert!(system.sync(without, true, None).is_some() && system.list_due().is_empty());
+        let (since, requests) = (Some(system.now), system.shapes.take_witness_requests(system.now));
+        system.shapes.hear_witnesses(&requests[0].field, Some(has_field), system.now);
+        assert_eq!(system.sync(without, true, since).is_none(), has_field);
+        assert_eq!(system.list_due().is_empty(), has_field);
+    }
+}
+
+#[test]
 fn a_member_that_would_empty_a_field_has_its_successor_named_without_any_history() {
     let mut system = System::new(CUSTOMER);
     assert!(system.sync(&USUAL.replace("phone", "telephone"), true, None).is_some());
@@ -330,7 +376,10 @@ fn a_reading_knows_what_the_listing_has_learnt() {
         list.eval(&Scope::new().with("all", &body)).unwrap()
     });
     assert_eq!(
-        system.shapes.judge(&mut log, Visit { now: system.now, held_since: None, is_mapped: true }),
+        system.shapes.judge(
+            &mut log,
+            Visit { now: system.now, held_since: None, subject: 0, stage: MappingStage::Complete }
+        ),
         None
     );
     assert_eq!(system.send(&USUAL.replace(r#""paid""#, "{\"is\": 1}")).unwrap(), "`status` is a map now");
@@ -339,13 +388,27 @@ fn a_reading_knows_what_the_listing_has_learnt() {
 #[test]
 fn a_call_waits_for_a_member_without_which_its_mapping_fails() {
     let mut system = System::new(CUSTOMER).learn(1, USUAL);
-    let ((log, _), visit) =
-        (system.trace(r#""phone": "1""#), Visit { now: system.now, held_since: None, is_mapped: false });
+    let ((log, _), visit) = (
+        system.trace(r#""phone": "1""#),
+        Visit { now: system.now, held_since: None, subject: 0, stage: MappingStage::Failed },
+    );
     assert_eq!(system.shapes.judge_failure(&log, "the order is locked", visit), None);
     assert_eq!(
         system.shapes.judge_failure(&log, "there is no `body.status`", visit).unwrap().label,
         "`status` is missing"
     );
+}
+
+#[test]
+fn a_call_that_fails_in_a_later_step_waits_for_what_an_earlier_one_has_let_pass() {
+    let changes = [(20, "", "`total` is missing"), (3, r#", "total": {"net": 1}"#, "`total` is a map now")];
+    for (count, total, label) in changes {
+        let mut system = System::new(CUSTOMER).learn(count, USUAL);
+        let (mut log, _) = system.trace(&format!(r#""phone": "1", "status": "paid"{total}"#));
+        let visit = Visit { now: system.now, held_since: None, subject: 0, stage: MappingStage::Partial };
+        assert_eq!(system.shapes.judge(&mut log, visit), None);
+        assert_eq!(system.shapes.judge_failure(&log, "the sums differ", visit).unwrap().label, label);
+    }
 }
 
 #[test]

@@ -16,12 +16,14 @@ use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
 use syncline_ingress::Ingress;
 use syncline_integration::{Files, Integration};
-use syncline_journal::{Error, JournalHead, SharedJournal};
+use syncline_journal::{Error, SharedJournal};
 use syncline_outbox::Dispatcher;
 use syncline_routing::Router;
 use syncline_shapes::{ProcessReads, SystemShapes};
 use tokio::sync::watch;
 use tokio::time::Instant;
+
+use crate::upkeep::{PAGE, list_heads};
 
 /// Time between two looks at the suspicions in memory.
 const LOOK: Duration = Duration::from_millis(500);
@@ -31,9 +33,6 @@ const ROUND: Duration = Duration::from_secs(30);
 
 /// The time that a node which stops takes to save its shapes.
 const SAVE_WITHIN: Duration = Duration::from_secs(3);
-
-/// Number of heads read at once.
-const PAGE: usize = 256;
 
 /// A source or a connector, or both if they have one name.
 #[derive(Debug, Default)]
@@ -176,20 +175,5 @@ impl ShapeWatch {
             Box::pin(self.follow_changes(&name)).await?;
         }
         Ok(())
-    }
-}
-
-/// Returns the heads of the entities of `kind` whose keys begin with `prefix`.
-async fn list_heads(journal: &SharedJournal, kind: &str, prefix: &str) -> Result<Vec<JournalHead>, Error> {
-    let mut all: Vec<JournalHead> = Vec::new();
-    loop {
-        let after = all.last().map_or(prefix, |last| last.entity.key());
-        let mut heads = journal.heads(kind, Some(after).filter(|after| !after.is_empty()), PAGE).await?;
-        heads.retain(|head| head.entity.key().starts_with(prefix));
-        let is_last = heads.len() < PAGE;
-        all.extend(heads);
-        if is_last {
-            return Ok(all);
-        }
     }
 }

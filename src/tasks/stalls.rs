@@ -71,7 +71,7 @@ enum StallCause {
     Other(String),
 }
 
-/// What one look finds out about a system.
+/// The findings of one look at a system.
 #[derive(Debug, Default)]
 struct StallFacts {
     cause: Option<StallCause>,
@@ -83,7 +83,7 @@ struct StallFacts {
     tolerance: Duration,
 }
 
-/// What follows from a look.
+/// The action that follows from a look.
 #[derive(Debug, PartialEq, Eq)]
 enum StallStep {
     /// Open its exception, and remember it.
@@ -324,7 +324,9 @@ impl StallWatch {
         now: Timestamp,
     ) -> Result<Option<String>, String> {
         let (prefix, of_key) = (format!("{PREFIX}{connector}:"), format!("{PREFIX}{connector}:key:"));
-        let heads = list_heads(&self.journal, &prefix).await.map_err(|error| error.to_string())?;
+        let heads = list_heads(&self.journal, syncline_host::UPKEEP, &prefix)
+            .await
+            .map_err(|error| error.to_string())?;
         let open: Vec<_> = heads.iter().filter(|head| !head.ended).map(|head| head.entity.clone()).collect();
         if matches!(cause, StallCause::Other(_)) {
             return Ok(open.is_empty().then(|| format!("{prefix}{}", now.0 / 60_000)));

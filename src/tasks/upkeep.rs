@@ -16,7 +16,7 @@ use syncline_routing::Router;
 const STALL_AFTER: Duration = Duration::from_mins(2);
 
 /// Number of heads read at once.
-const PAGE: usize = 256;
+pub(crate) const PAGE: usize = 256;
 
 /// Opens the exception `key` about `problem`, or closes it if there is none. Reporting it twice opens it once.
 pub async fn report(
@@ -37,18 +37,19 @@ pub(crate) async fn list_open(
     journal: &SharedJournal,
     prefix: &str,
 ) -> Result<Vec<EntityId>, syncline_journal::Error> {
-    let heads = list_heads(journal, prefix).await?;
+    let heads = list_heads(journal, UPKEEP, prefix).await?;
     Ok(heads.into_iter().filter(|head| !head.ended).map(|head| head.entity).collect())
 }
 
-/// Returns the open and closed exceptions whose keys begin with `prefix`.
+/// Returns the heads of the entities of `kind` whose keys begin with `prefix`.
 pub(crate) async fn list_heads(
     journal: &SharedJournal,
+    kind: &str,
     prefix: &str,
 ) -> Result<Vec<JournalHead>, syncline_journal::Error> {
     let (mut after, mut all) = (prefix.to_owned(), Vec::new());
     loop {
-        let mut heads = journal.heads(UPKEEP, Some(&after), PAGE).await?;
+        let mut heads = journal.heads(kind, Some(&*after).filter(|after| !after.is_empty()), PAGE).await?;
         heads.retain(|head| head.entity.key().starts_with(prefix));
         let last = heads.get(PAGE - 1).map(|last| last.entity.key().to_owned());
         all.extend(heads);

@@ -1,7 +1,7 @@
 """The ways in which a vendor changes a member. Each applies to every member of that name in a document."""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
 
 
@@ -11,6 +11,7 @@ class Alteration:
     member: str
     to: str = ""  # the new name or value, or the name of the map around the member
     old: str = ""  # the value that is respelt or replaced
+    sent: list = field(default_factory=list)  # each altered member, as (name, value), with its value before
 
     def __str__(self):
         return " ".join(filter(None, (self.member, self.old, self.kind, self.to)))
@@ -22,8 +23,19 @@ class Alteration:
             return value
         altered = {name: self(member) for name, member in value.items()}
         if self.member in altered:
-            altered |= KINDS[self.kind](self, altered.pop(self.member))
+            before = altered.pop(self.member)
+            after = KINDS[self.kind](self, before)
+            self.sent.extend((member, before) for member in after.items() if (member, before) not in self.sent)
+            altered |= after
         return altered
+
+    def restore(self, value):
+        """Takes the change back where a request echoes it, since a vendor accepts its own new form."""
+        if not isinstance(value, dict):
+            return [self.restore(item) for item in value] if isinstance(value, list) else value
+        echoes = {member[0]: before for member, before in self.sent if member in value.items()}
+        rest = {name: self.restore(member) for name, member in value.items() if name not in echoes}
+        return rest | {self.member: before for before in echoes.values()}
 
 
 def retype(value):

@@ -85,6 +85,9 @@ class Firm(ExitStack):
     def list_drift(self):
         return self.node.read("drift")["items"]
 
+    def count_held(self):
+        return sum(row["held"] for node in self.nodes for row in node.read("drift")["items"])
+
     def wait_for_change(self, *texts):
         """Returns the only exception, which must have these texts."""
         self.wait_for(self.list_summaries, "an exception")

@@ -74,7 +74,10 @@ class Orders(Scene):
         self.node.run_program("source", "rewind", self.source, "--cursor", to_json({"since": to_text(START)}))
 
     def learn(self):
-        self.send(LEARNT)
+        """A member that an answer has only once needs ten answers."""
+        for first in range(0, len(LEARNT), 20):
+            self.send(LEARNT[first : first + 20])
+            self.wait_for_rest()
 
     def reset(self):
         self.counts.clear()

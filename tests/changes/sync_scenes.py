@@ -53,7 +53,7 @@ class Sync(Scene):
 
     def open(self):
         url, env = self.start_system()
-        settings = {"item_category": "USt 19 %"} if self.package == "tryton" else {}
+        settings = {"item_category": "USt 19 %"} if (self.package, self.kind) == ("tryton", "item") else {}
         company = {"systems": {self.package: {"settings": settings}}, "uses": {f"{self.kind}-sync": {}}}
         integration = self.write_integration(company, {self.package: url}, env | {"ERP_URL": self.serve(self.erp.handle)})
         folder = integration.folder

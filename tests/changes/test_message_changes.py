@@ -37,7 +37,8 @@ def finish(firm, source):
 def test_orders_with_a_renamed_member_wait_for_the_fix_while_others_go_on(firm, source):
     file = f"sources/{source}.yaml"
     start_held(firm, source, RENAMED, "`note` is missing", "`customer_note`", firm.locate(file, "body.note"))
-    firm.wait_for(lambda: [(one["source"], one["held"]) for one in firm.list_drift()] == [(source, 8)], "one row of drift")
+    assert [one["source"] for one in firm.list_drift()] == [source]
+    firm.wait_for(lambda: firm.count_held() == 8, "the nodes to count the held orders")
     other, count = {"shop": "market", "market": "shop"}[source], len(firm.erp.bookings)
     firm.place(other, 2)
     firm.send("buyer", build_customer(1) | {"id": "1"})

@@ -11,6 +11,7 @@ import re
 import shutil
 import time
 from collections import Counter, defaultdict
+from dataclasses import replace
 
 from alterations import Alteration, keep, retype
 from kit import Answer, Integration, Node, Refused, Server, parse_json, to_json
@@ -86,6 +87,9 @@ class Scene(contextlib.ExitStack):
         """Returns a handler whose successful answers are altered."""
 
         def answer(request):
+            if self.alteration is not keep and request.body.startswith(b"{"):
+                restored = self.alteration.restore(request.json)
+                request = request if restored == request.json else replace(request, body=to_json(restored).encode())
             given = handle(request)
             given = given if isinstance(given, Answer) else Answer(200, given)
             given.headers.pop("date", None)  # The server writes its own.

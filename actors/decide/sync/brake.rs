@@ -18,7 +18,7 @@ use syncline_model::value::{Entries, Value};
 use super::super::Draft;
 use super::super::by_hand::reject;
 use super::life::ARCHIVED;
-use super::likeness::{is_blank, is_same};
+use super::likeness::is_same;
 use super::paths::{look_up, split};
 use super::{MEMORY, build_letter};
 use crate::process::record::{LINKED, TO_BRAKE};
@@ -109,7 +109,7 @@ impl Draft<'_> {
             for (path, old) in split(self.process, field, &look_up(&self.sync.before, field)) {
                 let new = look_up(&self.state.fields, &path);
                 let is_lost = !is_same(&old, &new)
-                    && (!is_blank(&old) || (path == ARCHIVED && new == Value::Bool(true)));
+                    && (!old.is_blank() || (path == ARCHIVED && new == Value::Bool(true)));
                 if is_lost
                     && self
                         .process

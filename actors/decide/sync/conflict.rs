@@ -8,7 +8,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 use super::super::Draft;
-use super::likeness::{is_blank, is_same};
+use super::likeness::is_same;
 use super::merge::{SystemReport, read_time};
 use super::paths::{is_within, look_up};
 use crate::process::record::{EditPolicy, MemberRule};
@@ -112,12 +112,12 @@ impl<'a> Draft<'a> {
 
     /// Returns a value for a sentence: short, and masked if its field is.
     pub(super) fn show_value(&self, path: &str, value: &Value) -> String {
-        if is_blank(value) {
+        if value.is_blank() {
             "empty".to_owned()
         } else if let Some(members) =
             value.as_map().filter(|_| self.process.find_member_rule(path) == MemberRule::Whole)
         {
-            let filled = members.iter().filter(|(_, member)| !is_blank(member));
+            let filled = members.iter().filter(|(_, member)| !member.is_blank());
             filled
                 .map(|(name, member)| self.show_value(&format!("{path}.{name}"), member))
                 .collect::<Vec<_>>()

@@ -13,7 +13,7 @@ use syncline_model::value::Value;
 
 use super::super::Draft;
 use super::conflict::read_detail;
-use super::likeness::{is_blank, is_same};
+use super::likeness::is_same;
 use super::paths::{Paths, join, look_up};
 use super::{build_letter, read_id};
 use crate::process::form::{ChoiceAction, HoldChoice};
@@ -164,7 +164,7 @@ impl Draft<'_> {
 
     /// Returns the record's id in a system.
     pub(in crate::decide) fn find_id(&self, system: &str) -> Option<&Value> {
-        self.state.fields.get(IDS)?.get(system).filter(|id| !is_blank(id))
+        self.state.fields.get(IDS)?.get(system).filter(|id| !id.is_blank())
     }
 
     pub(super) fn set_id(&mut self, system: &str, id: Value) {
@@ -194,7 +194,7 @@ impl Draft<'_> {
         }
         if record
             .get("merged_into")
-            .is_some_and(|id| read_id(Some(id)) != read_id(self.find_id(system)) && !is_blank(id))
+            .is_some_and(|id| read_id(Some(id)) != read_id(self.find_id(system)) && !id.is_blank())
         {
             return self.follow_merge(system, record);
         }

@@ -10,24 +10,13 @@ const DIGITS_MIN: usize = 6;
 /// Maximum number of digits of a country's calling code (ITU-T E.164).
 const COUNTRY_CODE_MAX: usize = 3;
 
-/// Returns true for null, and for an empty text, list or map: systems do not tell these apart.
-pub(super) fn is_blank(value: &Value) -> bool {
-    match value {
-        Value::Null => true,
-        Value::Text(text) => text.is_empty(),
-        Value::List(items) => items.is_empty(),
-        Value::Map(entries) => entries.values().all(is_blank),
-        _ => false,
-    }
-}
-
 pub(super) fn is_same(one: &Value, other: &Value) -> bool {
     let covers = |one: &Value, other: &Value| {
         let has = |(name, value): (&SmolStr, &Value)| is_same(value, other.get(name).unwrap_or(&Value::Null));
         one.as_map().is_some_and(|members| members.iter().all(has))
     };
     one == other
-        || (is_blank(one) && is_blank(other))
+        || (one.is_blank() && other.is_blank())
         || one.compare_numbers(other) == Some(Ordering::Equal)
         || (covers(one, other) && covers(other, one))
 }
@@ -52,7 +41,7 @@ pub(super) fn is_alike(one: &Value, other: &Value) -> bool {
 /// Returns true if `seen` may be what a system has made of `sent`: alike, or its own word for nothing.
 pub fn is_echo_of(sent: &Value, seen: &Value) -> bool {
     is_alike(sent, seen)
-        || (is_blank(sent) && (is_same(seen, &Value::Bool(false)) || is_same(seen, &Value::Int(0))))
+        || (sent.is_blank() && (is_same(seen, &Value::Bool(false)) || is_same(seen, &Value::Int(0))))
 }
 
 /// Like [`is_echo_of`], for a system that may keep only `length` characters.

@@ -15,7 +15,7 @@ use syncline_model::value::Value;
 
 use super::super::{Draft, Payload};
 use super::conflict::ConflictKind;
-use super::likeness::{is_alike, is_blank, is_cut_echo_of, is_same};
+use super::likeness::{is_alike, is_cut_echo_of, is_same};
 use super::paths::{Paths, is_within, look_up, split, split_all};
 use super::replica::{Replica, ReportOrigin, ValueMeaning};
 use crate::process::record::MemberRule;
@@ -61,7 +61,7 @@ impl<'a> Draft<'a> {
             && self.sync_status(system).is_some()
         {
             replica.agreed = split_all(self.process, &self.sync.before);
-            replica.agreed.retain(|path, value| subscription.is_sent(path) && !is_blank(value));
+            replica.agreed.retain(|path, value| subscription.is_sent(path) && !value.is_blank());
         }
         replica
     }
@@ -206,7 +206,7 @@ impl<'a> Draft<'a> {
             let lists_all = self.process.find_member_rule(name) == MemberRule::Entries;
             let mut parts = self.complete_parts(replica, name, value, lists_all);
             for (path, part) in &mut parts {
-                *part = if is_blank(part) { Value::Null } else { self.fit(path, std::mem::take(part))? };
+                *part = if part.is_blank() { Value::Null } else { self.fit(path, std::mem::take(part))? };
             }
             fields.push((name.as_str().into(), parts));
         }
@@ -360,7 +360,7 @@ impl<'a> Draft<'a> {
         }
         let is_rivalled =
             report.subscription.is_some_and(|known| known.is_sent(path)) && !is_same(&agreed, &standing);
-        if is_rivalled && is_blank(&agreed) && is_alike(&standing, seen) {
+        if is_rivalled && agreed.is_blank() && is_alike(&standing, seen) {
             report.replica.agree(path, &standing, seen);
             return false;
         }

@@ -15,7 +15,7 @@ use super::super::by_hand::reject;
 use super::brake::RELEASED;
 use super::conflict::read_detail;
 use super::life::{GONE, TWIN, is_in_use};
-use super::likeness::{is_alike, is_blank, is_same};
+use super::likeness::{is_alike, is_same};
 use super::paths::{Paths, look_up, split_all};
 use super::read_id;
 use super::twins::{FORWARDED, HANDED_OVER, SURVIVED};
@@ -176,11 +176,11 @@ impl<'a> Draft<'a> {
     fn compare_at_link(&self, record: &Value, others: &Value) -> (Paths, Paths) {
         let known = [&self.state.fields, others].map(|fields| split_all(self.process, fields));
         let mut differences = (Paths::new(), Paths::new());
-        if known.iter().flatten().all(|(path, value)| is_blank(value) || root(path) == IDS) {
+        if known.iter().flatten().all(|(path, value)| value.is_blank() || root(path) == IDS) {
             return differences;
         }
         for (path, theirs) in split_all(self.process, record) {
-            let ours = known.iter().filter_map(|known| known.get(&path)).find(|value| !is_blank(value));
+            let ours = known.iter().filter_map(|known| known.get(&path)).find(|value| !value.is_blank());
             let ours = ours.cloned().unwrap_or_default();
             if !is_alike(&ours, &theirs) {
                 differences.0.insert(path.clone(), theirs);
@@ -204,7 +204,7 @@ impl<'a> Draft<'a> {
                 .iter()
                 .filter(|(other, _)| *other != system)
                 .flat_map(|(_, other)| split_all(self.process, other));
-            let others = super::paths::join(&others.filter(|(_, value)| !is_blank(value)).collect());
+            let others = super::paths::join(&others.filter(|(_, value)| !value.is_blank()).collect());
             self.take_record(&system.as_str().into(), record, &values, &others)?;
             let own = self.envelope.subject.key();
             let copied = record

@@ -6,7 +6,7 @@ use std::time::Duration;
 use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
-use super::likeness::{is_blank, is_cut_echo_of, is_same};
+use super::likeness::{is_cut_echo_of, is_same};
 use super::paths::Paths;
 
 /// Maximum number of earlier values of one field that are recognised.
@@ -123,7 +123,7 @@ impl Replica {
 
     /// Notes that the system has `ours`, and writes it as `theirs`.
     pub(super) fn agree(&mut self, path: &str, ours: &Value, theirs: &Value) {
-        if is_blank(ours) {
+        if ours.is_blank() {
             self.agreed.remove(path);
         } else {
             self.agreed.insert(path.into(), ours.clone());

@@ -12,7 +12,7 @@ use syncline_model::value::Value;
 use super::super::by_hand::reject;
 use super::super::{Draft, Payload};
 use super::life::RecordLife;
-use super::likeness::{is_alike, is_blank};
+use super::likeness::is_alike;
 use super::paths::{look_up, split_all};
 use super::replica::Replica;
 use super::{build_letter, read_id};
@@ -137,8 +137,8 @@ impl Draft<'_> {
         let before = self.state.fields.clone();
         for (path, value) in split_all(self.process, &fields) {
             let is_whole = self.process.find_member_rule(root(&path)) == MemberRule::Whole;
-            if is_blank(&value)
-                || (is_whole && !is_blank(&look_up(&before, root(&path))))
+            if value.is_blank()
+                || (is_whole && !look_up(&before, root(&path)).is_blank())
                 || [IDS, "merged_into", "deleted", super::life::ARCHIVED].contains(&root(&path))
             {
                 continue;
@@ -149,14 +149,14 @@ impl Draft<'_> {
                     self.overwrite(&path, Value::list(own.iter().chain(added).cloned()));
                 }
                 // An approval of this record does not cover the other one's values.
-                (own, _) if is_blank(&own) && !self.process.protected.covers(&path) => {
+                (own, _) if own.is_blank() && !self.process.protected.covers(&path) => {
                     self.overwrite(&path, value);
                 }
                 _ => {}
             }
         }
         for (system, id) in
-            fields.get(IDS).and_then(Value::as_map).into_iter().flatten().filter(|(_, id)| !is_blank(id))
+            fields.get(IDS).and_then(Value::as_map).into_iter().flatten().filter(|(_, id)| !id.is_blank())
         {
             let stored = data.get("systems").and_then(|systems| systems.get(system));
             self.absorb_id(system, id, stored.map(Replica::from_value).unwrap_or_default());
@@ -207,7 +207,7 @@ impl Draft<'_> {
         }
         let shared = values
             .iter()
-            .filter(|(path, value)| !is_blank(value) && is_alike(value, &replica.find_held(path)));
+            .filter(|(path, value)| !value.is_blank() && is_alike(value, &replica.find_held(path)));
         shared.count().try_into().ok()
     }
 

@@ -7,7 +7,7 @@ use syncline_model::value::{SmolStr, Value};
 
 use super::super::Draft;
 use super::conflict::ConflictKind;
-use super::likeness::{is_alike, is_blank, is_same};
+use super::likeness::{is_alike, is_same};
 use super::merge::SystemReport;
 use super::paths::{Paths, look_up};
 use super::replica::ValueMeaning;
@@ -31,8 +31,8 @@ impl<'a> Draft<'a> {
             matches!(meaning, ValueMeaning::Edit | ValueMeaning::Overwritten)
         };
         // When they are linked, one may only be less complete than the other.
-        let is_first = seen.keys().all(|path| is_blank(&report.replica.find_agreed(path)));
-        let is_part = is_first && differing().all(|(_, value)| is_blank(value));
+        let is_first = seen.keys().all(|path| report.replica.find_agreed(path).is_blank());
+        let is_part = is_first && differing().all(|(_, value)| value.is_blank());
         !is_part && seen.iter().any(is_edit)
     }
 

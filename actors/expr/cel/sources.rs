@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 
 use syncline_model::definitions::FunctionBody;
-use syncline_model::value::SmolStr;
 
 use super::Expr;
 
 /// Splits a text into names.
-fn list_words(text: &str) -> impl Iterator<Item = &str> {
+pub fn list_words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
 }
 
@@ -40,15 +39,6 @@ impl Expr {
             at += 1;
         }
         texts
-    }
-
-    /// Returns true if those texts have this name, or the two parts of which it is made, as in `name + '_set'`.
-    pub(crate) fn mentions(&self, name: &str) -> bool {
-        let words = self.0.words.get_or_init(|| {
-            self.list_sources().iter().flat_map(|text| list_words(text)).map(SmolStr::from).collect()
-        });
-        let is_joined = |(at, _)| words.contains(&name[at..]) && words.contains(&name[..at]);
-        words.contains(name) || (name.len() <= 64 && name.match_indices('_').any(is_joined))
     }
 
     /// Returns those texts that name a member, or else the expression's own.

@@ -8,7 +8,7 @@ use syncline_model::builtin::letter::Letter;
 use syncline_model::envelope::Envelope;
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
-use syncline_shapes::{Absences, HeldDocument, ReadLog, Visit, list_losses};
+use syncline_shapes::{Absences, HeldDocument, MappingStage, ReadLog, Visit, list_losses};
 
 use crate::Ingress;
 use crate::source::SourceDef;
@@ -32,8 +32,9 @@ pub(super) fn watch_mapping<T, E>(
     }
     let mut reads = ReadLog::default();
     let mapped = reads.trace(Some(event_type.into()), map);
+    let stage = if mapped.is_ok() { MappingStage::Complete } else { MappingStage::Failed };
     let absences = source.shapes.list_absences(&reads).map(Arc::new);
-    match source.shapes.judge(&mut reads, Visit { now, held_since, is_mapped: mapped.is_ok() }) {
+    match source.shapes.judge(&mut reads, Visit { now, held_since, subject: 0, stage }) {
         Some(held) => Err(describe_hold(source, &held)),
         None => Ok((mapped, absences)),
     }
@@ -58,7 +59,7 @@ impl Ingress {
             return Ok(None);
         };
         let cleared = list_losses(&read_fields(message), &copy);
-        let visit = Visit { now: self.clock.now(), held_since, is_mapped: true };
+        let visit = Visit { now: self.clock.now(), held_since, subject: 0, stage: MappingStage::Complete };
         Ok(source
             .shapes
             .judge_clearing(absences, &cleared, None, visit)

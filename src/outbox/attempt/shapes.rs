@@ -12,7 +12,9 @@ use syncline_model::envelope::{Outcome, OutcomeClass};
 use syncline_model::outbox::{AttemptProgress, OutboxRow};
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
-use syncline_shapes::{FieldLoss, HeldDocument, ReadLog, Visit, list_losses};
+use syncline_shapes::{
+    AnswerVerdict, AnsweredRecord, HeldDocument, MappingStage, ReadLog, Visit, hash_text, list_losses,
+};
 
 use crate::context::ConnectorContext;
 use crate::work::{PendingEffect, StepReport, StepResult, build_outcome};
@@ -36,11 +38,13 @@ fn read_hold(row: &OutboxRow) -> Option<(Timestamp, &str)> {
     Some((Timestamp::parse(since)?, rest.rsplit_once(CHANGED)?.1))
 }
 
-/// What the mapping has made of an answer whose status reports success.
+/// The mapping's reading of an answer whose status reports success.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum AnswerReading<'r> {
-    /// A result. It is given if it is that of the whole effect.
+    /// The result of the whole effect, or none if a probe has found nothing.
     Mapped(Option<&'r Value>),
+    /// A step's result, after which more steps follow.
+    Stepped,
     /// Nothing, for this reason. A change may explain that.
     Unmapped(&'r str),
     /// A refusal or an error, which has a shape of its own.
@@ -57,6 +61,16 @@ impl<'r> AnswerReading<'r> {
                 Self::Unmapped(&advice.detail)
             }
             _ => Self::Other,
+        }
+    }
+
+    pub(super) fn of_step(ended: &'r StepResult) -> Self {
+        match ended {
+            StepResult::Settled(Outcome { class: OutcomeClass::Ok, result, .. }) => {
+                Self::Mapped(Some(result))
+            }
+            StepResult::Settled(outcome) => Self::Unmapped(&outcome.detail),
+            _ => Self::Stepped,
         }
     }
 
@@ -110,64 +124,67 @@ impl ConnectorContext {
         reading: AnswerReading<'_>,
         is_applied: bool,
     ) -> Option<StepReport> {
-        let (result, is_mapped) = match reading {
+        let (stage, result, problem) = match reading {
             _ if reads.documents.is_empty() || work.is_looking() || work.row.progress.called_off => {
                 return None;
             }
             AnswerReading::Other => {
-                reads.documents.iter_mut().for_each(|document| document.is_fresh = false);
+                reads.documents.iter_mut().for_each(|document| document.is_error |= document.is_fresh);
                 return None;
             }
-            AnswerReading::Mapped(result) => (result, true),
-            AnswerReading::Unmapped(_) => (None, false),
+            AnswerReading::Mapped(result) => (MappingStage::Complete, result, None),
+            AnswerReading::Stepped => (MappingStage::Partial, None, None),
+            AnswerReading::Unmapped(problem) => (MappingStage::Failed, None, Some(problem)),
         };
         let (shapes, row) = (&self.contract.shapes, &work.row);
-        let visit = Visit {
-            now: self.deps.clock.now(),
-            held_since: read_hold(row).map(|(since, _)| since),
-            is_mapped,
-        };
         if let Some(result) = result.filter(|_| whole.returns.is_none()) {
             reads.trace(None, || shapes.note_passed(row.entity.kind(), &row.effect.name, result));
         }
-        let subscription = self.contract.subscribes.get(row.entity.kind());
-        let record = result.and_then(|result| result.get("record")).zip(subscription);
-        let absences = record.and_then(|_| shapes.list_absences(reads));
-        let mut held = shapes.judge(reads, visit);
-        if let (None, AnswerReading::Unmapped(problem)) = (&held, reading) {
-            held = shapes.judge_failure(reads, problem, visit);
-        }
-        let mut is_doubted = held.is_some();
-        if let (None, Some(absences), Some((record, subscription))) = (&held, absences, record) {
-            let copy = match Box::pin(self.deps.states.read_copy(&row.entity, &subscription.system)).await {
-                Ok(copy) => copy?,
-                Err(error) => {
-                    let (attempts, why) = (row.progress.attempts, error.to_string());
-                    let ended =
-                        Box::pin(self.retry_later(work, whole, attempts, is_applied, None, &why)).await;
-                    return Some(StepReport::without_call(work.clone(), ended));
-                }
-            };
-            let losses = list_losses(record, &copy);
-            if whole.is_read {
-                held = shapes.judge_clearing(&absences, &losses, Some(&row.entity), visit);
-            } else {
-                is_doubted = losses.iter().any(|(loss, _)| *loss != FieldLoss::Replaced);
+        let record = match self.find_synced_record(row, whole, result, reads).await {
+            Ok(record) => record,
+            Err(why) => {
+                let later = self.retry_later(work, whole, row.progress.attempts, is_applied, None, &why);
+                return Some(StepReport::without_call(work.clone(), Box::pin(later).await));
             }
-        }
-        // A sync's write is not repeated for its answer. Without a record in the result, the sync reads one, and that may wait.
-        if let Some(members) =
-            result.and_then(Value::as_map).filter(|_| is_doubted && record.is_some() && !whole.is_read)
-        {
-            let rest = members
-                .iter()
-                .filter(|(name, _)| *name != "record")
-                .map(|(name, value)| (name.clone(), value.clone()));
-            let ended = StepResult::Settled(build_outcome(row, OutcomeClass::Ok, Value::map(rest), "", None));
-            return Some(StepReport { work: work.clone(), ended, sound: Some(true), throttled: None });
-        }
-        let ended = Box::pin(self.hold(work, whole, &held?, is_applied)).await;
+        };
+        let visit = Visit {
+            now: self.deps.clock.now(),
+            held_since: read_hold(row).map(|(since, _)| since),
+            subject: hash_text(row.entity.key()),
+            stage,
+        };
+        let ended = match shapes.judge_answers(reads, problem, record.as_ref(), visit) {
+            AnswerVerdict::Fits => return None,
+            AnswerVerdict::Held(held) => Box::pin(self.hold(work, whole, &held, is_applied)).await,
+            AnswerVerdict::WithoutRecord => {
+                let rest = result?.as_map()?.iter().filter(|(name, _)| *name != "record");
+                let rest = Value::map(rest.map(|(name, value)| (name.clone(), value.clone())));
+                StepResult::Settled(build_outcome(row, OutcomeClass::Ok, rest, "", None))
+            }
+        };
         Some(StepReport { work: work.clone(), ended, sound: Some(true), throttled: None })
+    }
+
+    /// Returns the record in a sync's result. If its mapping has missed a member, it is compared with the copy that the entity remembers.
+    async fn find_synced_record<'r>(
+        &self,
+        row: &'r OutboxRow,
+        whole: &OperationDef,
+        result: Option<&Value>,
+        reads: &ReadLog,
+    ) -> Result<Option<AnsweredRecord<'r>>, String> {
+        let subscription = self.contract.subscribes.get(row.entity.kind());
+        let Some((record, subscription)) = result.and_then(|result| result.get("record")).zip(subscription)
+        else {
+            return Ok(None);
+        };
+        let mut losses = None;
+        if let Some(absences) = self.contract.shapes.list_absences(reads) {
+            let copy = Box::pin(self.deps.states.read_copy(&row.entity, &subscription.system)).await;
+            losses =
+                copy.map_err(|error| error.to_string())?.map(|copy| (absences, list_losses(record, &copy)));
+        }
+        Ok(Some(AnsweredRecord { id: &row.entity, is_read: whole.is_read, losses }))
     }
 
     /// Returns how a held effect goes on waiting; `None` if it is to be made.
@@ -209,15 +226,6 @@ impl ConnectorContext {
             last: clip(&format!("{HELD_SINCE}{since}, because {title}{CHANGED}{label}")),
         };
         self.store_progress(work, progress).await
-    }
-}
-
-/// Returns the result of a step that has ended the effect well.
-pub(super) fn find_result(ended: &StepResult) -> Option<&Value> {
-    if let StepResult::Settled(Outcome { class: OutcomeClass::Ok, result, .. }) = ended {
-        Some(result)
-    } else {
-        None
     }
 }
 

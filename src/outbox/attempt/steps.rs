@@ -20,7 +20,7 @@ use syncline_model::value::Value;
 use syncline_shapes::ReadLog;
 
 use super::keep::MadeCall;
-use super::shapes::{AnswerReading, find_result};
+use super::shapes::AnswerReading;
 use crate::context::ConnectorContext;
 use crate::shards::ShardView as _;
 use crate::watch::Sighting;
@@ -131,7 +131,7 @@ impl ConnectorContext {
         let is_unreadable = matches!(result, Some(AttemptResult::Unreadable { .. }));
         // A result is judged below, when the steps have read it.
         if !matches!(result, Some(AttemptResult::Ok { .. })) {
-            let reading = result.as_ref().map_or(AnswerReading::Mapped(None), AnswerReading::of_attempt);
+            let reading = result.as_ref().map_or(AnswerReading::Stepped, AnswerReading::of_attempt);
             if let Some(held) =
                 self.hold_if_changed(&work, whole, &mut running.reads, reading, before || writes).await
             {
@@ -189,10 +189,7 @@ impl ConnectorContext {
         let mut reads = std::mem::take(&mut running.reads);
         let take = || self.take_answer(&work, *running, answered);
         let mut ended = if reads.documents.is_empty() { take() } else { reads.trace(None, take) };
-        let reading = match (find_result(&ended), &ended) {
-            (None, StepResult::Settled(outcome)) => AnswerReading::Unmapped(&outcome.detail),
-            (result, _) => AnswerReading::Mapped(result),
-        };
+        let reading = AnswerReading::of_step(&ended);
         if let Some(held) =
             self.hold_if_changed(&work, whole, &mut reads, reading, work.row.progress.uncertain).await
         {

@@ -7,14 +7,17 @@ use syncline_actors::process::{Catalog, Process};
 use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::source::SourceDef;
 use syncline_integration::Integration;
-use syncline_shapes::{ProcessReads, SystemShapes};
+use syncline_shapes::{ProcessReads, SystemShapes, Vocabulary};
 
 pub(super) fn list_process_reads(integration: &Integration) -> Vec<(Arc<SystemShapes>, ProcessReads)> {
-    let Integration { sources, connectors, catalog, .. } = integration;
+    let Integration { sources, connectors, catalog, files, .. } = integration;
     let sources = sources.values().map(|one| (one.shapes.clone(), list_for_source(one, catalog)));
-    sources
-        .chain(connectors.values().map(|one| (one.shapes.clone(), list_for_connector(one, catalog))))
-        .collect()
+    let connectors = connectors.values().map(|one| (one.shapes.clone(), list_for_connector(one, catalog)));
+    let (mut all, vocabulary) = (Vec::from_iter(sources.chain(connectors)), Vocabulary::new(files.clone()));
+    for (_, reads) in &mut all {
+        reads.vocabulary = vocabulary.clone();
+    }
+    all
 }
 
 fn list_fields(process: &Process) -> impl Iterator<Item = &str> {
@@ -48,8 +51,10 @@ fn list_for_connector(connector: &ConnectorDef, catalog: &Catalog) -> ProcessRea
         }
         if let Some(subscription) = connector.subscribes.get(&process.name) {
             reads.has_master_data = true;
-            let operations = subscription.read.as_deref().zip(subscription.list.as_deref());
-            reads.listed_by.extend(operations.map(|(read, list)| (read.to_owned(), list.to_owned())));
+            let others =
+                subscription.list.iter().chain(&subscription.create).chain([&subscription.operation]);
+            let others = others.map(ToString::to_string).collect();
+            reads.record_operations.extend(subscription.read.as_ref().map(|read| (read.to_string(), others)));
             reads.add_record((&process.name, &subscription.name_effect("read")), list_fields(process));
         }
     }

@@ -102,6 +102,7 @@ class Shop:
     def install_packages(self) -> None:
         if not shutil.which("npm"):
             raise Failure("Vendure needs Node.js 20 or later with npm, and a C++ compiler")
+        self.home.mkdir(parents=True, exist_ok=True)
         for name in ("package.json", "package-lock.json"):
             shutil.copy(FILES / name, self.home)
         # Only SQLite's driver needs its install script. Unoptimized, it compiles in half a minute, and no binary is downloaded.
