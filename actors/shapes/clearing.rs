@@ -93,11 +93,13 @@ impl SystemShapes {
         self.passed.get().filter(|passed| passed.has_master_data)?;
         let mut found = Absences::default();
         let is_absent = |read: &MemberRead| read.is_absent() && read.name != ITEMS;
-        let is_unnamed =
-            |read: &MemberRead| !read.values.is_empty() && read.values.iter().all(|one| !one.is_named);
+        let is_unnamed = |read: &MemberRead| read.find_unnamed().is_some();
         for document in log.documents.iter().filter(|document| !document.is_error) {
-            let empty = document.members.iter().filter(|read| read.kinds == ValueKinds::EMPTY);
-            found.empty.extend(empty.map(|read| read.name.clone()));
+            // An empty map is not a value that somebody has emptied, if the mapping has looked for a member in it.
+            let is_searched = |at: usize| document.members[1..].iter().any(|read| read.parent == at);
+            let empty = document.members.iter().enumerate();
+            let empty = empty.filter(|(at, read)| read.kinds == ValueKinds::EMPTY && !is_searched(*at));
+            found.empty.extend(empty.map(|(_, read)| read.name.clone()));
             if !document.members.iter().any(|read| is_absent(read) || is_unnamed(read)) {
                 continue;
             }
@@ -109,7 +111,7 @@ impl SystemShapes {
                 let is_novel = is_unnamed(read) && (member.is_always_named() || member.suspicion.is_some());
                 if (is_absent(read) || is_novel) && !member.is_free && !member.is_waived {
                     let unbroken = if is_novel || member.is_unbroken() { member.counts.values } else { 0 };
-                    let value = read.values.first().filter(|_| is_novel).map(|one| one.text.clone());
+                    let value = read.find_unnamed().filter(|_| is_novel).cloned();
                     found.members.push(AbsentMember {
                         stream: document.stream.clone(),
                         at,

@@ -143,7 +143,7 @@ pub(crate) struct MemberShape {
     pub(crate) seen_at: Timestamp,
     /// The number of documents in a row that have lacked it, and of those among them that have emptied a field.
     pub(crate) run: (u32, u32),
-    /// True if the mapping has named all its values up to some document, and none since.
+    /// True if the mapping has named all its values up to some document, and in none since.
     pub(crate) is_novel: bool,
 }
 
@@ -298,7 +298,7 @@ impl MemberShape {
     pub(crate) fn learn(&mut self, read: &MemberRead, maps: u32, now: Timestamp) -> bool {
         let before = (self.kinds, self.values.len(), self.rank());
         if !read.values.is_empty() {
-            self.is_novel = self.is_always_named() && read.values.iter().all(|value| !value.is_named);
+            self.is_novel = self.is_always_named() && read.find_unnamed().is_some();
         }
         let counts = &mut self.counts;
         if read.present > 0 {
@@ -312,7 +312,7 @@ impl MemberShape {
                 values
             };
             counts.typed = counts.typed.saturating_add(typed);
-            let is_named = !read.values.is_empty() && read.values.iter().all(|value| value.is_named);
+            let is_named = !read.values.is_empty() && read.find_unnamed().is_none();
             counts.named = counts.named.saturating_add(is_named.into());
             counts.longest_run = counts.longest_run.max(self.run.0);
             (self.run, self.seen_at, self.is_waived) = ((0, 0), now, false);

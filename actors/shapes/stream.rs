@@ -253,9 +253,9 @@ impl StreamShape {
             }
             Deviation::NewValue { hash, .. } => {
                 // The mapping has learnt the value, or the system sends others too.
-                suspicion.is_firm &=
-                    !read.values.iter().any(|one| one.is_named && hash_value(&one.text) == *hash);
-                (read.values.iter().any(|one| one.is_named), None)
+                let it = read.values.iter().find(|one| hash_value(&one.text) == *hash);
+                suspicion.is_firm &= !it.is_some_and(|it| it.is_named);
+                (it.map_or_else(|| read.values.iter().any(|one| one.is_named), |it| it.is_named), None)
             }
         };
         let successor = successor.as_deref().and_then(|path| path.split('.').next());

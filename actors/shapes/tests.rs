@@ -366,6 +366,32 @@ fn a_witness_is_asked_about_a_part_of_a_text_and_about_an_unknown_value() {
 }
 
 #[test]
+fn an_unknown_value_in_a_list_empties_no_field_also_where_a_function_compares_it() {
+    let find = |kind: &str| {
+        format!(
+            "cel.bind(kind, '{kind}', default(body.contacts.filter(one, one.kind == kind)[0].value, null))"
+        )
+    };
+    let mapping = format!("{{'id': body.id, 'phone': {}, 'email': {}}}", find("phone"), find("email"));
+    let usual = r#""contacts": [{"kind": "phone", "value": "+49 40 1"}, {"kind": "email", "value": "a@b"}]"#;
+    for value in ["PHONE", "landline"] {
+        let mut system = System::new(&mapping).learn(5, usual);
+        for _ in 0..2 {
+            let label = system.sync(&usual.replace("phone", value), true, None);
+            assert_eq!(label, Some(format!("`kind` has the new value `{value}`")));
+        }
+    }
+}
+
+#[test]
+fn a_map_that_has_lost_its_only_member_is_no_emptied_field() {
+    let mut system = System::new("{'id': body.id, 'phone': default(body.PrimaryPhone.Number, null)}")
+        .learn(5, r#""PrimaryPhone": {"Number": "+49 40 1"}"#);
+    assert_eq!(system.sync(r#""PrimaryPhone": null"#, true, None), None);
+    assert_eq!(system.sync(r#""PrimaryPhone": {}"#, true, None).unwrap(), "`Number` is missing");
+}
+
+#[test]
 fn a_reading_knows_what_the_listing_has_learnt() {
     let mut system = System::new(CUSTOMER);
     let rows: Vec<_> = (0..20).map(|id| format!(r#"{{"id": {id}, {USUAL}}}"#)).collect();

@@ -35,7 +35,7 @@ class Alteration:
             return [self.restore(item) for item in value] if isinstance(value, list) else value
         echoes = {member[0]: before for member, before in self.sent if member in value.items()}
         rest = {name: self.restore(member) for name, member in value.items() if name not in echoes}
-        return rest | {self.member: before for before in echoes.values()}
+        return rest | ({self.member: echoes.popitem()[1]} if echoes else {})
 
 
 def retype(value):

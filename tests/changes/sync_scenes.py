@@ -118,7 +118,10 @@ class Sync(Scene):
             return {one for one in flatten(copy.deepcopy(rows)) if not VOLATILE.search(one[0]) and one[1] != "{}"}
 
         before, now = list_values(self.edited["rows"]), list_values(self.fake.rows)
-        return [*(now - before), *((path, "gone") for path in dict(before).keys() - dict(now).keys())]
+        # A write that replaces a whole row cannot echo a member that the vendor has given up.
+        dropped = self.alteration.member if getattr(self.alteration, "kind", "") == "dropped" else None
+        gone = [path for path in dict(before).keys() - dict(now).keys() if dropped not in path.split(".")]
+        return [*(now - before), *((path, "gone") for path in gone)]
 
 
 class RealSync(Sync):

@@ -166,7 +166,8 @@ class Scene(contextlib.ExitStack):
         def is_choice(value):
             return isinstance(value, str) and value in literals
 
-        choices = sorted({(name, value) for name, values in read.items() for value in values if is_choice(value)})
+        # An id is data, even where a fake's looks like a word.
+        choices = sorted({(name, one) for name, values in read.items() for one in values if is_choice(one) and name != "id"})
         kinds = [
             [Alteration("renamed", name, draw.choice([f"{name}_new", "successor"])) for name in read],
             [Alteration("nested", name, "moved") for name in read],

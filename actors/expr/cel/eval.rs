@@ -16,6 +16,7 @@ use super::val::{Elements, EvalResult, ListBuilder, MapBuilder, MapKey, Val, res
 use super::{ITEMS_MAX, Scope};
 use crate::trace;
 
+mod comparisons;
 mod figures;
 
 static TRUE: Value = Value::Bool(true);
@@ -26,11 +27,13 @@ pub(super) struct Evaluator<'a> {
     scope: &'a Scope<'a>,
     /// The variables of loops, by slot.
     locals: Vec<Val<'a>>,
+    /// The literals that were bound to variables while reads are traced.
+    literals: Vec<&'a Value>,
 }
 
 impl<'a> Evaluator<'a> {
     pub(super) fn new(scope: &'a Scope<'a>) -> Self {
-        Self { scope, locals: Vec::new() }
+        Self { scope, locals: Vec::new(), literals: Vec::new() }
     }
 
     /// Evaluates a part of an expression.
@@ -77,15 +80,15 @@ impl<'a> Evaluator<'a> {
             ExprNode::Equal(sides, wanted) => {
                 let (left, right) = self.eval_both(sides)?;
                 if trace::is_on() {
-                    note_comparison(&left, &sides[1]);
-                    note_comparison(&right, &sides[0]);
+                    self.note_comparison(&left, &sides[1]);
+                    self.note_comparison(&right, &sides[0]);
                 }
                 Ok(bool_value(equal(&left, &right)? == *wanted))
             }
             ExprNode::In(sides) => {
                 let (value, container) = self.eval_both(sides)?;
                 if trace::is_on() {
-                    note_comparison(&value, &sides[1]);
+                    self.note_comparison(&value, &sides[1]);
                 }
                 contains(&container, &value).map(bool_value)
             }
@@ -102,6 +105,7 @@ impl<'a> Evaluator<'a> {
             ExprNode::Omissible(value, sources) => self.eval_omissible(value, sources),
             ExprNode::Loop(it) => self.run_loop(it),
             ExprNode::Bind(slot, parts) => {
+                self.note_binding(&parts[0]);
                 let value = self.eval(&parts[0])?;
                 self.with_local(*slot, value, &parts[1])
             }
@@ -410,24 +414,6 @@ struct LoopIterations<'t, 'a> {
     it: &'a Loop,
     over: &'t Val<'a>,
     elements: &'t Elements<'a>,
-}
-
-/// Notes the comparison of a text with `other`, if that is a text or a list of texts that the expression writes out.
-#[inline(never)]
-fn note_comparison(value: &Val<'_>, other: &ExprNode) {
-    fn as_literal(node: &ExprNode) -> Option<&str> {
-        if let ExprNode::Data(literal) = node { literal.as_text() } else { None }
-    }
-    let Some(text) = value.as_text() else { return };
-    match other {
-        ExprNode::List(items) => {
-            trace::note_comparison(text, items.iter().filter_map(|(item, _)| as_literal(item)));
-        }
-        ExprNode::Data(Value::List(items)) => {
-            trace::note_comparison(text, items.iter().filter_map(Value::as_text));
-        }
-        other => trace::note_comparison(text, as_literal(other).into_iter()),
-    }
 }
 
 fn is_part_of_variable(node: &ExprNode) -> bool {
