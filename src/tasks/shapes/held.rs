@@ -60,6 +60,13 @@ impl HeldMessages {
     }
 
     async fn replay_all(&self, is_everywhere: bool) -> Result<(), String> {
+        // The heads include all that have ever waited. The census is cheaper, and counts this node's shards.
+        if !is_everywhere {
+            let census = self.journal.census().await.map_err(|error| error.to_string())?;
+            if census.get(&(QUARANTINE.to_owned(), "waiting".to_owned())).is_none_or(|count| *count == 0) {
+                return Ok(());
+            }
+        }
         let mut waiting = Vec::new();
         for prefix in &self.prefixes {
             let heads =
