@@ -1,4 +1,5 @@
 use super::*;
+use crate::contract::{BodyTemplate, Detail, Idempotency, UncertaintyPolicy};
 
 const WHOLE: &str = r##"
 connector: erp
