@@ -236,6 +236,7 @@ pub struct Ingress {
     keys: command::IdempotencyKeys,
     /// The cursors that polls have visited, to detect loops.
     trails: cursor::PageLoopDetector,
+    copies: inputs::poll::copies::LastCopies,
     ignored: ignored::IgnoredMessages,
     /// Handles clicks on buttons in chat messages. Set after the start, because it uses ingress itself.
     clicks: OnceLock<Arc<dyn ClickHandler>>,
@@ -315,6 +316,7 @@ impl Ingress {
             admission,
             keys,
             trails,
+            copies: inputs::poll::copies::LastCopies::default(),
             ignored: ignored::IgnoredMessages::default(),
             clicks: OnceLock::new(),
             decoder: OnceLock::new(),

@@ -4,6 +4,7 @@
 //! processed here: each item becomes a message of the source, with an id that stays the same whenever the item is read again.
 
 pub mod changes;
+pub(crate) mod copies;
 pub mod cursor;
 mod rewind;
 
@@ -87,8 +88,11 @@ impl Ingress {
             .poll
             .as_ref()
             .ok_or_else(|| unusable(format!("source `{source}` is not polled any more")))?;
-        let ReadPage { pieces, next, more } =
+        let ReadPage { mut pieces, next, more } =
             poll.read_page(cursor, result, asked_at, self.clock.now()).map_err(unusable)?;
+        if poll.id.is_none() {
+            self.copies.renew_ids(&receiver.source, &mut pieces, self.clock.now());
+        }
         let class = ServiceClass {
             latency: receiver.source.class.latency.max(Latency::Minutes),
             ..receiver.source.class
