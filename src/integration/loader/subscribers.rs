@@ -9,7 +9,7 @@ use syncline_connector::contract::{ConnectorDef, FormulaTree, OperationDef};
 use syncline_expr::mapping::Mapping;
 use syncline_expr::subscription::{CHANGED, Subscription};
 use syncline_model::definitions::{DataType, Misfit, ValueOutline};
-use syncline_model::document::{Place, Problem, YamlNode};
+use syncline_model::document::{Place, Problem, YamlNode, suggest, suggest_among};
 
 use super::Loader;
 use super::data_flow::DataLocation;
@@ -24,6 +24,8 @@ impl Loader<'_> {
         for (kind, subscription) in &mut connector.subscribes {
             let Some(operation) = connector.operations.get(&subscription.operation) else { continue };
             let texts = self.collect_texts(node, &subscription.operation);
+            let at = (find_place(node, &["subscribes", kind, "with"]), &*format!("subscribes.{kind}.with"));
+            self.check_changed_fields(&texts, subscription, at);
             let mentions = |word: &str| {
                 let mut ends = texts.iter().flat_map(|text| text.split(word).skip(1));
                 ends.any(|end| !end.starts_with(|c: char| c.is_alphanumeric() || c == '_'))
@@ -48,6 +50,31 @@ impl Loader<'_> {
                 self.reader
                     .note(Problem::warning(place, format!("subscribes.{kind}.operation"), message).fix(fix));
             }
+        }
+    }
+
+    /// Warns of a member that `changed_fields` is to write, and that no input has. Its field would never be written.
+    fn check_changed_fields(&self, texts: &[String], subscription: &Subscription, at: DataLocation<'_>) {
+        let Some(given) = subscription.input.keys() else { return };
+        let (mut members, mut rest) = (BTreeSet::new(), String::new());
+        for text in texts {
+            let mut parts = text.split("changed_fields(input, {");
+            rest.extend(parts.next());
+            for (map, after) in parts.filter_map(|part| part.split_once('}')) {
+                let values = map.split(',').filter_map(|entry| entry.rsplit_once(':'));
+                members.extend(
+                    values.filter_map(|(_, value)| value.trim().strip_prefix('\'')?.strip_suffix('\'')),
+                );
+                rest.push_str(after);
+            }
+        }
+        // A step may pass on an input with further members.
+        let is_added =
+            |member: &str| ["\":", "?\":", "':"].iter().any(|end| rest.contains(&format!("{member}{end}")));
+        for member in members.into_iter().filter(|member| !given.contains_key(member) && !is_added(member)) {
+            let message = format!("`changed_fields` writes `{member}`, but `with` has no such member");
+            let fix = suggest_among(member, given.keys().copied());
+            self.reader.note(Problem::warning(at.0.clone(), at.1, message).fix(fix));
         }
     }
 
@@ -171,6 +198,12 @@ impl Loader<'_> {
     /// Checks the copy that a source reports with `record.seen`.
     pub(super) fn check_seen(&self, (place, path): DataLocation<'_>, map: &Mapping, process: &Process) {
         let copy = build_copy_type(process, &self.subscriber_roles);
+        let keys = map.keys().filter(|keys| !keys.contains_key("record")).unwrap_or_default();
+        if let Some(near) = suggest("record", keys.into_keys()) {
+            let problem =
+                Problem::warning(place.clone(), path, format!("`record.seen` has no member `{near}`"));
+            self.reader.note(problem.fix("did you mean `record`?"));
+        }
         let whole = map.leaves("").into_iter().filter(|(name, _)| *name == "record");
         let computed: Vec<_> = whole.flat_map(|(_, expr)| expr.list_misfits(&copy)).collect();
         let computed = computed.into_iter().map(|misfit| misfit.below("record"));

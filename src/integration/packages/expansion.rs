@@ -427,12 +427,17 @@ impl Expander<'_> {
             let known: Vec<&str> =
                 self.out.documents.values().filter_map(|node| get_text(node, what)).collect();
             for (name, _) in parts.iter().filter(|(name, _)| !known.contains(&name.value.as_str())) {
-                refuse_unknown(
-                    self.reader,
-                    name,
-                    &format!("no package has the {what}"),
-                    known.iter().copied(),
-                );
+                let (lack, own) =
+                    (format!("no package has the {what}"), format!("{what}s/{}.yaml", name.value));
+                if self.files.contains_key(&own) {
+                    name.refuse(
+                        self.reader,
+                        format!("{lack} `{}`", name.value),
+                        format!("write these keys in {own}"),
+                    );
+                } else {
+                    refuse_unknown(self.reader, name, &lack, known.iter().copied());
+                }
             }
         }
     }

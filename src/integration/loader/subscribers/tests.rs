@@ -100,6 +100,9 @@ fn a_mistake_in_a_copy_is_named_and_refuses_nothing() {
             "`customer.billing.postcode`: its type has no such member",
         ),
         ("extra.segment", "extra.segmnet", "did you mean `segment`?"),
+        ("'zip': 'zip'", "'zip': 'zpi'", "`changed_fields` writes `zpi`, but `with` has no such member"),
+        ("customer.name, zip:", "customer.name, plz:", "`changed_fields` writes `zip`"),
+        ("map: {record:", "map: {recod:", "`record.seen` has no member `recod`"),
         ("phone: body", "fone: body", "`record.fone`: its type has no such member"),
         (
             "    method: PATCH",
