@@ -1,5 +1,5 @@
-//! Keeps a missing member from emptying or changing a field of master data, also a member that is often absent. A value that the mapping
-//! does not name, after only such that it names, is treated alike.
+//! Keeps a missing member from emptying or changing a field of master data, also a member that is often absent. A new value that the
+//! mapping does not name is treated alike, and so is an empty member beside its likely successor.
 //!
 //! Such a document waits until something shows that the system still sends the member: a later document, or a *witness*, which is another
 //! record that has a value in that field and is read for this purpose.
@@ -7,15 +7,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_expr::trace::{ITEMS, MemberRead, ReadLog, ValueKinds};
+use syncline_expr::trace::{DocumentReads, ITEMS, MemberRead, ReadLog, ValueKinds, list_letters};
 use syncline_model::id::EntityId;
 use syncline_model::time::Timestamp;
-use syncline_model::value::SmolStr;
+use syncline_model::value::{SmolStr, Value};
 
 use crate::fields::{FieldLoss, WitnessRequest};
 use crate::member::{Deviation, FAMILIAR, Finding, KNOWN, MemberShape, PATIENCE, Reach};
 use crate::names::is_similar;
-use crate::stream::Visit;
+use crate::stream::{StreamShape, Visit};
 use crate::system::{HeldDocument, SystemShapes, SystemState};
 
 /// Without a witness, this many emptied fields in a row are no chance.
@@ -39,8 +39,49 @@ struct AbsentMember {
     read: MemberRead,
     /// The number of its values so far, if no document before the present run has lacked it; else zero.
     unbroken: u32,
-    /// Set if it is there, but with this unknown value.
-    value: Option<SmolStr>,
+    /// Set if it is there, but has an unknown value, or is empty beside a successor.
+    deviation: Option<Deviation>,
+    /// True if only witnesses can tell soon enough whether that is a change.
+    needs_witness: bool,
+}
+
+impl AbsentMember {
+    fn has_value(&self) -> bool {
+        matches!(self.deviation, Some(Deviation::NewValue { .. }))
+    }
+}
+
+/// Returns the unread member that has a value, if the member of `read` is empty and may have been retired for it.
+fn find_heir(document: &DocumentReads, read: &MemberRead, member: &MemberShape) -> Option<SmolStr> {
+    let map = document.members[read.parent].maps.1.as_ref().filter(|_| read.kinds == ValueKinds::EMPTY)?;
+    let is_read =
+        |name: &str| document.members.iter().any(|one| one.parent == read.parent && one.name == name);
+    let has_value = |path: &SmolStr, value: &Value| {
+        let inner = path.split_once('.').map_or(Some(value), |(_, name)| value.get(name));
+        inner.is_some_and(|inner| ValueKinds::of(inner) != ValueKinds::EMPTY)
+    };
+    map.iter().find_map(|(name, value)| {
+        member.find_likely((name, value)).filter(|path| has_value(path, value) && !is_read(name))
+    })
+}
+
+impl StreamShape {
+    /// Returns a read of the member `at`, if it was in vain.
+    fn find_absent(&self, document: &DocumentReads, read: &MemberRead, at: usize) -> Option<AbsentMember> {
+        let member = &self.members[at];
+        let (deviation, is_unbroken, needs_witness) = if let Some(value) = member.list_novel(read).first() {
+            (Some(Deviation::of_value(value)), true, true)
+        } else if let Some(successor) = find_heir(document, read, member) {
+            let (names, name) = (self.members[member.parent].names.as_ref(), successor.split('.').next()?);
+            let is_new = member.suspicion.is_some() || names.is_some_and(|names| !names.has(name));
+            (Some(Deviation::Retired { successor }), is_new, !is_new)
+        } else {
+            (read.is_absent() && read.name != ITEMS).then(|| (None, member.is_unbroken(), false))?
+        };
+        let (stream, unbroken) =
+            (document.stream.clone(), if is_unbroken { member.counts.values } else { 0 });
+        Some(AbsentMember { stream, at, read: read.clone(), unbroken, deviation, needs_witness })
+    }
 }
 
 impl SystemState {
@@ -59,19 +100,24 @@ impl SystemState {
     ) -> Option<&'a AbsentMember> {
         let name = field.rsplit('.').next().unwrap_or_default();
         if self.proven.get(field).is_some_and(|at| *at >= since)
-            || absences.empty.iter().any(|empty| is_similar(empty, name))
+            || absences.empty.iter().any(|empty| list_letters(empty).eq(list_letters(name)))
         {
             return None;
         }
-        let is_namesake = |one: &AbsentMember| one.value.is_none() && is_similar(&one.read.name, name);
+        // An empty `PhoneAreaCode` may explain the loss of `phone`, but not beside a `PhoneNumber` that is gone.
+        let is_explained = absences.empty.iter().any(|empty| is_similar(empty, name));
+        let is_namesake = |one: &AbsentMember| !one.has_value() && is_similar(&one.read.name, name);
         let has_namesake = loss == FieldLoss::Emptied && absences.members.iter().any(is_namesake);
         let is_suspect = |one: &&AbsentMember| {
             let (member, is_seen) = (self.get_member(one), || self.has_seen(&one.read.name));
             // A member that was never there may be misspelt, until the mapping has done without it for a while.
             let is_untried = member.counts.absent <= FAMILIAR || member.suspicion.is_some();
             match (loss, can_witness) {
+                _ if one.needs_witness && !can_witness => false,
+                _ if is_explained => is_namesake(one) && (one.unbroken >= KNOWN || can_witness && is_seen()),
                 _ if has_namesake => is_namesake(one),
-                _ if one.value.is_some() => can_witness && one.unbroken >= KNOWN,
+                _ if one.has_value() => one.unbroken >= KNOWN,
+                _ if one.deviation.is_some() => loss != FieldLoss::Replaced,
                 (FieldLoss::Emptied, true) => is_untried || is_seen(),
                 (FieldLoss::Emptied, false) => absences.empty.is_empty() && is_seen(),
                 (FieldLoss::Shortened, true) => is_seen(),
@@ -82,7 +128,8 @@ impl SystemState {
             }
         };
         let suspects = absences.members.iter().filter(is_suspect);
-        let suspects = suspects.filter(|one| one.value.is_some() || self.get_member(one).seen_at <= since);
+        let suspects =
+            suspects.filter(|one| one.deviation.is_some() || self.get_member(one).seen_at <= since);
         suspects.max_by_key(|one| (self.get_member(one).suspicion.is_some(), one.unbroken))
     }
 }
@@ -92,34 +139,27 @@ impl SystemShapes {
     pub fn list_absences(&self, log: &ReadLog) -> Option<Absences> {
         self.passed.get().filter(|passed| passed.has_master_data)?;
         let mut found = Absences::default();
-        let is_absent = |read: &MemberRead| read.is_absent() && read.name != ITEMS;
-        let is_unnamed = |read: &MemberRead| read.find_unnamed().is_some();
         for document in log.documents.iter().filter(|document| !document.is_error) {
             // An empty map is not a value that somebody has emptied, if the mapping has looked for a member in it.
             let is_searched = |at: usize| document.members[1..].iter().any(|read| read.parent == at);
-            let empty = document.members.iter().enumerate();
-            let empty = empty.filter(|(at, read)| read.kinds == ValueKinds::EMPTY && !is_searched(*at));
-            found.empty.extend(empty.map(|(_, read)| read.name.clone()));
-            if !document.members.iter().any(|read| is_absent(read) || is_unnamed(read)) {
+            let is_empty = |at: usize| document.members[at].kinds == ValueKinds::EMPTY && !is_searched(at);
+            let is_odd = |read: &MemberRead| {
+                read.is_absent() || read.kinds == ValueKinds::EMPTY || !read.values.is_empty()
+            };
+            if !document.members.iter().any(is_odd) {
                 continue;
             }
             let mut state = self.state.lock();
             state.borrow_shapes(document, self);
             let stream = state.find_stream(&document.stream)?;
-            for (read, at) in document.members.iter().zip(stream.locate(document, self)) {
-                let Some((at, member)) = at.map(|at| (at, &stream.members[at])) else { continue };
-                let is_novel = is_unnamed(read) && (member.is_always_named() || member.suspicion.is_some());
-                if (is_absent(read) || is_novel) && !member.is_free && !member.is_waived {
-                    let unbroken = if is_novel || member.is_unbroken() { member.counts.values } else { 0 };
-                    let value = read.find_unnamed().filter(|_| is_novel).cloned();
-                    found.members.push(AbsentMember {
-                        stream: document.stream.clone(),
-                        at,
-                        read: read.clone(),
-                        unbroken,
-                        value,
-                    });
+            let places = stream.locate(document, self);
+            for (index, (read, at)) in document.members.iter().zip(places).enumerate() {
+                let watched = at.filter(|at| !stream.members[*at].is_free && !stream.members[*at].is_waived);
+                let absent = watched.and_then(|at| stream.find_absent(document, read, at));
+                if absent.is_none() && is_empty(index) {
+                    found.empty.push(read.name.clone());
                 }
+                found.members.extend(absent);
             }
         }
         (!found.members.is_empty()).then_some(found)
@@ -138,21 +178,21 @@ impl SystemShapes {
         losses.iter().find_map(|(loss, field)| {
             let suspect = state.find_suspect(absences, (*loss, field), record.is_some(), since)?;
             let member = state.get_member(suspect);
-            let deviation = match &suspect.value {
-                Some(value) => Deviation::of_value(value),
-                None => Deviation::Missing { successor: state.guess_successor(member, &suspect.read) },
-            };
+            let deviation = suspect.deviation.clone().unwrap_or_else(|| Deviation::Missing {
+                successor: state.guess_successor(member, &suspect.read),
+            });
             let known = member.suspicion.as_deref();
             let (known_reach, is_firm) = (known.map(|one| one.reach), known.is_some_and(|one| one.is_firm));
             // The field that has made a suspicion firm stays its subject.
             let is_settled = is_firm && known.is_some_and(|one| one.held_at.is_some());
             let is_asked = is_settled || state.witnesses.iter().any(|(known, _)| known.field == *field);
             if let Some(record) = record.filter(|_| !is_asked) {
-                let request = WitnessRequest { record: record.clone(), field: field.clone(), loss: *loss };
+                let (record, is_for_value) = (record.clone(), suspect.has_value());
+                let request = WitnessRequest { record, field: field.clone(), loss: *loss, is_for_value };
                 state.witnesses.push((request, None));
             }
-            let is_usual = suspect.value.is_none()
-                && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN };
+            let is_usual =
+                !suspect.has_value() && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN };
             let is_strict = is_usual || known_reach > Some(Reach::LossesForAWhile);
             let stream = state.streams.get_mut(&suspect.stream)?;
             let cleared = &mut stream.members[suspect.at].run.1;

@@ -23,6 +23,8 @@ pub struct WitnessRequest {
     pub field: SmolStr,
     /// The way in which it would lose its value.
     pub loss: FieldLoss,
+    /// True if a member has a new value. Records that had another value in the field then prove little.
+    pub is_for_value: bool,
 }
 
 fn add_losses(path: &str, old: &Value, new: Option<&Value>, losses: &mut Vec<(FieldLoss, SmolStr)>) {

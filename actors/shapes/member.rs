@@ -39,6 +39,8 @@ const TEXTS: ValueKinds = ValueKinds::TEXT.and(ValueKinds::NUMERIC_TEXT);
 pub(crate) enum Deviation {
     /// It is absent, and perhaps has this path now.
     Missing { successor: Option<SmolStr> },
+    /// It is empty, beside a member that probably has its value now.
+    Retired { successor: SmolStr },
     /// It has values of these kinds.
     Retyped { kinds: ValueKinds },
     /// It has the value with this hash, which the mapping does not name. `shown` is the value, if it may be shown.
@@ -46,9 +48,13 @@ pub(crate) enum Deviation {
 }
 
 impl Deviation {
-    /// Returns the path that an absent member probably has now.
+    /// Returns the path that the member probably has now.
     pub(crate) fn successor(&self) -> Option<&SmolStr> {
-        if let Self::Missing { successor } = self { successor.as_ref() } else { None }
+        match self {
+            Self::Missing { successor } => successor.as_ref(),
+            Self::Retired { successor } => Some(successor),
+            _ => None,
+        }
     }
 
     pub(crate) fn of_value(text: &SmolStr) -> Self {
@@ -132,7 +138,7 @@ pub(crate) struct MemberShape {
     pub(crate) values: Vec<u16>,
     /// The names that its maps have had.
     pub(crate) names: Option<Box<NameFilter>>,
-    /// True from a person's word that it is gone until it is seen again.
+    /// True from a person's word that it is gone until it has a value again.
     pub(crate) is_waived: bool,
     /// True if the system's file says that it may change.
     pub(crate) is_free: bool,
@@ -143,8 +149,8 @@ pub(crate) struct MemberShape {
     pub(crate) seen_at: Timestamp,
     /// The number of documents in a row that have lacked it, and of those among them that have emptied a field.
     pub(crate) run: (u32, u32),
-    /// True if the mapping has named all its values up to some document, and in none since.
-    pub(crate) is_novel: bool,
+    /// Those of `values` that came late and that the mapping does not name, until witnesses have shown that they are harmless.
+    pub(crate) novel: Vec<u16>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -220,6 +226,12 @@ impl MemberShape {
         if is_always_there || is_suspected || is_gone { missing(successor, false) } else { None }
     }
 
+    /// Returns the path of another member of a map, if that is in the place of this one: it has a similar name, or contains this one.
+    pub(crate) fn find_likely(&self, (name, value): (&SmolStr, &Value)) -> Option<SmolStr> {
+        let similar = || is_similar(&self.name, name).then(|| name.clone());
+        is_token(name).then(|| self.find_nested(name, value).or_else(similar))?
+    }
+
     /// Returns the path of the member if it is now in the map `name`.
     pub(crate) fn find_nested(&self, name: &str, value: &Value) -> Option<SmolStr> {
         value.get(&self.name).map(|_| format!("{name}.{}", self.name).into())
@@ -231,14 +243,14 @@ impl MemberShape {
     }
 
     /// Returns the way in which a read differs that may explain why its call has failed. That takes fewer values than otherwise, and only
-    /// one for an absent member that the failure `is_naming`.
+    /// one for a new kind, or for an absent member that the failure `is_naming`.
     pub(crate) fn find_cause(&self, read: &MemberRead, is_naming: bool) -> Option<Finding> {
         let MemberCounts { present, values, .. } = self.counts;
         let is_usual = present > 0 && self.is_unbroken() && (values >= FAMILIAR || is_naming);
         match read.is_absent() {
             _ if self.is_free => None,
             true => is_usual.then(|| Finding::new(Deviation::Missing { successor: None }, false)),
-            false => self.find_new_kind(read, KNOWN),
+            false => self.find_new_kind(read, 1),
         }
     }
 
@@ -257,9 +269,21 @@ impl MemberShape {
         Some(Finding::new(Deviation::Retyped { kinds: new }, is_amount && !read.has_decimals))
     }
 
-    /// Returns true if the mapping has named all its values, except those of the present run.
-    pub(crate) fn is_always_named(&self) -> bool {
-        self.is_novel || (self.counts.named > 0 && self.counts.named >= self.counts.present)
+    /// Returns the values that the mapping does not name, if they are new where only named values, or only a few, were known.
+    pub(crate) fn list_novel<'r>(&self, read: &'r MemberRead) -> Vec<&'r SmolStr> {
+        let MemberCounts { present, values, named, .. } = self.counts;
+        let is_settled = !self.novel.is_empty() || (named > 0 && named >= present) || values >= FAMILIAR;
+        let suspected = match self.suspicion.as_deref() {
+            Some(Suspicion { deviation: Deviation::NewValue { hash, .. }, .. }) => Some(*hash),
+            _ => None,
+        };
+        let is_novel = |hash| {
+            self.novel.contains(&hash)
+                || suspected == Some(hash)
+                || (is_settled && self.values.len() <= VALUES_MAX && !self.values.contains(&hash))
+        };
+        let unnamed = read.values.iter().filter(|one| !one.is_named);
+        unnamed.map(|one| &one.text).filter(|text| is_novel(hash_value(text))).collect()
     }
 
     /// Returns true if no document before the present run has lacked it.
@@ -274,9 +298,10 @@ impl MemberShape {
 
     fn find_new_value(&self, read: &MemberRead) -> Option<Finding> {
         let MemberCounts { present, named, .. } = self.counts;
-        let value =
-            read.values.iter().find(|one| !one.is_named && !self.values.contains(&hash_value(&one.text)))?;
-        let is_respelt = value.near.as_ref().is_some_and(|near| self.values.contains(&hash_value(near)));
+        let is_known = |text: &str| self.values.contains(&hash_value(text));
+        let new = read.values.iter().filter(|one| !one.is_named && !is_known(&one.text));
+        let judged = new.map(|one| (one, one.near.as_deref().is_some_and(is_known)));
+        let (value, is_respelt) = judged.min_by_key(|(_, is_respelt)| !is_respelt)?;
         // Where the mapping treats most values alike, one more of them is nothing new.
         let is_unusual = self.is_choice() && named >= USUAL.max(present / 2);
         let is_firm = is_respelt && self.values.len() <= VALUES_MAX;
@@ -298,7 +323,9 @@ impl MemberShape {
     pub(crate) fn learn(&mut self, read: &MemberRead, maps: u32, now: Timestamp) -> bool {
         let before = (self.kinds, self.values.len(), self.rank());
         if !read.values.is_empty() {
-            self.is_novel = self.is_always_named() && read.find_unnamed().is_some();
+            let novel = self.list_novel(read).into_iter().map(|text| hash_value(text));
+            let new: Vec<_> = novel.filter(|hash| !self.values.contains(hash)).collect();
+            self.novel.extend(new.into_iter().take(VALUES_MAX - self.novel.len()));
         }
         let counts = &mut self.counts;
         if read.present > 0 {
@@ -312,10 +339,11 @@ impl MemberShape {
                 values
             };
             counts.typed = counts.typed.saturating_add(typed);
-            let is_named = !read.values.is_empty() && read.find_unnamed().is_none();
+            let is_named = !read.values.is_empty() && read.values.iter().all(|value| value.is_named);
             counts.named = counts.named.saturating_add(is_named.into());
             counts.longest_run = counts.longest_run.max(self.run.0);
-            (self.run, self.seen_at, self.is_waived) = ((0, 0), now, false);
+            (self.run, self.seen_at) = ((0, 0), now);
+            self.is_waived &= read.kinds == ValueKinds::EMPTY;
         }
         if read.lacking.is_some() {
             counts.absent = counts.absent.saturating_add(1);
@@ -348,8 +376,12 @@ impl MemberShape {
                 self.counts.absent = self.counts.absent.max(1);
                 self.counts.longest_run = self.counts.longest_run.max(self.run.0 + suspicion.documents);
             }
+            Deviation::Retired { .. } => {}
             Deviation::Retyped { kinds } => self.kinds = self.kinds.and(kinds),
-            Deviation::NewValue { hash, .. } => self.add_value(hash),
+            Deviation::NewValue { hash, .. } => {
+                self.novel.retain(|novel| *novel != hash);
+                self.add_value(hash);
+            }
         }
     }
 
@@ -357,7 +389,6 @@ impl MemberShape {
     pub(crate) fn accept(&mut self, now: Timestamp) {
         match self.suspicion.as_deref().map(|suspicion| (&suspicion.deviation, &suspicion.field)) {
             Some((Deviation::Missing { .. }, _) | (_, Some(_))) => {
-                self.is_novel = false;
                 (self.counts, self.run, self.is_waived) = (MemberCounts::default(), (0, 0), true);
             }
             Some((Deviation::Retyped { .. }, _)) => {

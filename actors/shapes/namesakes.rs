@@ -4,7 +4,7 @@ use syncline_expr::trace::{DocumentReads, ITEMS, MemberRead};
 use syncline_model::value::SmolStr;
 
 use crate::member::{FAMILIAR, MemberShape};
-use crate::names::{is_similar, is_token};
+use crate::names::is_token;
 use crate::stream::StreamShape;
 use crate::system::{SystemShapes, SystemState};
 
@@ -55,7 +55,7 @@ impl SystemState {
             let members = &mut self.streams.get_mut(&document.stream)?.members;
             let own = &mut members[at];
             (own.counts, own.kinds, own.values) = (known.counts, known.kinds.and(own.kinds), known.values);
-            (own.run.0, own.is_novel) = (known.run.0, known.is_novel);
+            (own.run.0, own.novel) = (known.run.0, known.novel);
             if let Some(names) = names {
                 members[parent].names.get_or_insert_default().merge(&names);
             }
@@ -94,11 +94,10 @@ impl SystemState {
             had_it.max_by_key(|one| one.member.counts.values).and_then(|one| one.parent.names.as_deref());
         let map = read.lacking.as_ref()?;
         let others = || map.iter().filter(|(name, _)| is_token(name));
-        let likely = |(name, value): (&SmolStr, _)| {
-            own.find_nested(name, value).or_else(|| is_similar(&own.name, name).then(|| name.clone()))
-        };
         let new: Vec<_> = others().filter(|(name, _)| names.is_some_and(|names| !names.has(name))).collect();
-        others().find_map(likely).or_else(|| <[_; 1]>::try_from(new).ok().map(|[(name, _)]| name.clone()))
+        others()
+            .find_map(|other| own.find_likely(other))
+            .or_else(|| <[_; 1]>::try_from(new).ok().map(|[(name, _)]| name.clone()))
     }
 
     /// Returns true if any stream has had a member of this name.

@@ -82,6 +82,7 @@ impl StreamShape {
         let MemberShape { name, suspicion, .. } = &self.members[at];
         Some(match &suspicion.as_ref()?.deviation {
             Deviation::Missing { .. } => format!("`{name}` is missing"),
+            Deviation::Retired { .. } => format!("`{name}` is empty"),
             Deviation::Retyped { kinds } => format!("`{name}` is {} now", describe_kinds(*kinds)),
             Deviation::NewValue { shown: Some(value), .. } => format!("`{name}` has the new value `{value}`"),
             Deviation::NewValue { .. } => format!("`{name}` has a new value"),
@@ -117,7 +118,7 @@ impl SystemShapes {
                 let loss =
                     suspicion.field.as_ref().map(|field| format!(", which would change the field `{field}`"));
                 let (kind, more) = match &suspicion.deviation {
-                    Deviation::Missing { successor: Some(path) } => {
+                    Deviation::Missing { successor: Some(path) } | Deviation::Retired { successor: path } => {
                         ("missing_field", format!("; it is probably `{path}` now"))
                     }
                     Deviation::Missing { .. } => ("missing_field", loss.unwrap_or_default()),

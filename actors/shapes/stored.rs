@@ -34,6 +34,7 @@ impl Suspicion {
         let text = |text: &Option<SmolStr>| text.clone().map_or(Value::Null, Value::Text);
         let (kind, number, detail) = match &self.deviation {
             Deviation::Missing { successor } => ("missing", 0, text(successor)),
+            Deviation::Retired { successor } => ("retired", 0, Value::Text(successor.clone())),
             Deviation::Retyped { kinds } => ("retyped", kinds.0.into(), Value::Null),
             Deviation::NewValue { hash, shown } => ("new_value", (*hash).into(), text(shown)),
         };
@@ -53,6 +54,7 @@ impl Suspicion {
         let (number, text) = (value.get("number"), read_text(value, "text"));
         let deviation = match value.get("kind")?.as_text()? {
             "missing" => Deviation::Missing { successor: text },
+            "retired" => Deviation::Retired { successor: text? },
             "retyped" => Deviation::Retyped { kinds: ValueKinds(read_int(number)) },
             "new_value" => Deviation::NewValue { hash: read_int(number), shown: text },
             _ => return None,

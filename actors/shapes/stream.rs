@@ -248,8 +248,13 @@ impl StreamShape {
                 suspicion.is_firm &= read.present == 0 || !is_new;
                 (read.present > 0, None)
             }
-            Deviation::Retyped { .. } => {
-                (read.kinds.without(ValueKinds::EMPTY) != ValueKinds::default(), None)
+            Deviation::Retired { successor } => {
+                let has_value = read.kinds.without(ValueKinds::EMPTY) != ValueKinds::default();
+                suspicion.is_firm &= !has_value || !is_new;
+                (has_value, Some(successor.clone()))
+            }
+            Deviation::Retyped { kinds } => {
+                (read.kinds.without(kinds.and(ValueKinds::EMPTY)) != ValueKinds::default(), None)
             }
             Deviation::NewValue { hash, .. } => {
                 // The mapping has learnt the value, or the system sends others too.

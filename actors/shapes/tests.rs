@@ -392,6 +392,67 @@ fn a_map_that_has_lost_its_only_member_is_no_emptied_field() {
 }
 
 #[test]
+fn an_empty_member_with_a_similar_name_excuses_no_absent_one() {
+    let mapping = "{'id': body.id, 'phone': body.PhoneArea + default(body.PhoneNumber, '')}";
+    for can_read in [true, false] {
+        let mut system = System::new(mapping).learn(5, r#""PhoneArea": "", "PhoneNumber": "+49 40 1""#);
+        assert_eq!(system.sync(r#""PhoneArea": "", "PhoneNumber": """#, can_read, None), None);
+        assert_eq!(system.sync(r#""PhoneArea": """#, can_read, None).unwrap(), "`PhoneNumber` is missing");
+    }
+}
+
+#[test]
+fn a_new_value_empties_no_field_also_where_the_mapping_leaves_others_to_its_last_branch() {
+    let mut system = System::new("{'id': body.id, 'phone': body.kind == 'fixed' ? '+49 40 1' : null}")
+        .learn(15, r#""kind": "none""#)
+        .learn(5, r#""kind": "fixed""#);
+    assert_eq!(system.sync(r#""kind": "none""#, true, None), None);
+    let mut system = system.learn(1, r#""kind": "landline""#);
+    assert_eq!(
+        system.sync(r#""kind": "landline""#, true, None).unwrap(),
+        "`kind` has the new value `landline`"
+    );
+    system.shapes.hear_witnesses(&"phone".into(), Some(true), system.now);
+    assert_eq!(system.sync(r#""kind": "landline""#, true, None), None);
+}
+
+#[test]
+fn a_respelt_value_is_found_among_other_new_ones() {
+    let rows = r#""rows": [{"kind": "public"}, {"kind": "limited"}]"#;
+    let mut system = System::new("[body.id, body.rows.map(row, row.kind == 'limited')]").learn(1, rows);
+    let label = system.send(&rows.replace("public", "PUBLIC").replace("limited", "LIMITED"));
+    assert_eq!(label.unwrap(), "`kind` has the new value `LIMITED`");
+}
+
+#[test]
+fn a_member_that_stays_as_null_beside_its_successor_empties_no_field() {
+    let retired = USUAL.replace(r#""phone":"#, r#""phone": null, "phone_number":"#);
+    for can_read in [true, false] {
+        let mut system = System::new(CUSTOMER).learn(5, USUAL);
+        assert_eq!(system.sync(&retired, can_read, None).unwrap(), "`phone` is empty");
+        let since = Some(system.now);
+        assert!(
+            system.sync(&retired, can_read, None).is_some()
+                && system.sync(&retired, can_read, since).is_some()
+        );
+        system.now = system.now.plus(Duration::from_mins(2));
+        system.shapes.hear_witnesses(&"phone".into(), can_read.then_some(false), system.now);
+        assert_eq!(system.list_due(), ["`phone` is empty; it is probably `phone_number` now"]);
+        let mut fixed = system.restart(&CUSTOMER.replace("body.phone", "body.phone_number"));
+        assert_eq!((fixed.sync(&retired, can_read, since), fixed.list_due()), (None, vec![]));
+        system.shapes.accept(&["`phone` is empty"], system.now, system.now);
+        (0..2).for_each(|_| assert_eq!(system.sync(&retired, can_read, None), None));
+    }
+}
+
+#[test]
+fn a_message_empties_a_field_at_once_beside_a_similar_member_that_was_always_there() {
+    let usual = format!(r#"{USUAL}, "phone_country": "DE""#);
+    let mut system = System::new(CUSTOMER).learn(5, &usual);
+    assert_eq!(system.sync(&usual.replace(r#""+49 40 1""#, "null"), false, None), None);
+}
+
+#[test]
 fn a_reading_knows_what_the_listing_has_learnt() {
     let mut system = System::new(CUSTOMER);
     let rows: Vec<_> = (0..20).map(|id| format!(r#"{{"id": {id}, {USUAL}}}"#)).collect();
@@ -427,13 +488,19 @@ fn a_call_waits_for_a_member_without_which_its_mapping_fails() {
 
 #[test]
 fn a_call_that_fails_in_a_later_step_waits_for_what_an_earlier_one_has_let_pass() {
-    let changes = [(20, "", "`total` is missing"), (3, r#", "total": {"net": 1}"#, "`total` is a map now")];
+    let changes = [(20, "", "`total` is missing"), (1, r#", "total": {"net": 1}"#, "`total` is a map now")];
     for (count, total, label) in changes {
         let mut system = System::new(CUSTOMER).learn(count, USUAL);
         let (mut log, _) = system.trace(&format!(r#""phone": "1", "status": "paid"{total}"#));
         let visit = Visit { now: system.now, held_since: None, subject: 0, stage: MappingStage::Partial };
         assert_eq!(system.shapes.judge(&mut log, visit), None);
         assert_eq!(system.shapes.judge_failure(&log, "the sums differ", visit).unwrap().label, label);
+        let (mut log, _) = system.trace(&format!(r#""phone": "2", "status": "paid"{total}"#));
+        let visit = Visit { stage: MappingStage::Failed, ..visit };
+        assert!(
+            system.shapes.judge_answers(&mut log, Some("the sums differ"), None, visit)
+                != AnswerVerdict::Fits
+        );
     }
 }
 

@@ -39,6 +39,10 @@ impl StepCache {
         }
     }
 
+    pub(crate) fn clear(&self) {
+        self.lock().clear();
+    }
+
     pub(crate) fn remove(&self, input: &str) {
         self.lock().pop(input);
     }

@@ -59,6 +59,7 @@ def retype(value):
 KINDS = {
     "renamed": lambda change, value: {change.to: value},
     "nested": lambda change, value: {change.to: {change.member: value}},
+    "retired": lambda change, value: {change.member: None, change.to: value},
     "dropped": lambda change, value: {},
     "retyped": lambda change, value: {change.member: retype(value)},
     "respelt": lambda change, value: {change.member: value.swapcase() if value == change.old else value},

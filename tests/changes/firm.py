@@ -86,7 +86,7 @@ class Firm(ExitStack):
         return self.node.read("drift")["items"]
 
     def count_held(self):
-        return sum(row["held"] for node in self.nodes for row in node.read("drift")["items"])
+        return sum(row["held"] for node in self.nodes for row in node.request("GET", "/v1/drift").body["items"])
 
     def wait_for_change(self, *texts):
         """Returns the only exception, which must have these texts."""

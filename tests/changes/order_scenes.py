@@ -152,9 +152,14 @@ class Deals(Orders):
     env, roles = fake_avalara.ENV, {"tax": "avalara"}
 
     def open(self):
+        self.avalara = fake_avalara.Avalara()
         integration = super().open()
         fake_avalara.fill_table(integration)
         return integration
+
+    def reset(self):
+        super().reset()
+        self.avalara.documents.clear()
 
 
 class HubSpot(Deals):
@@ -162,7 +167,7 @@ class HubSpot(Deals):
 
     def start_systems(self):
         self.crm = test_hubspot.HubSpot()
-        return {"hubspot": self.crm.handle, "avalara": fake_avalara.Avalara().handle}
+        return {"hubspot": self.crm.handle, "avalara": self.avalara.handle}
 
     def place(self, numbers):
         self.crm.records["deals"] = {}
@@ -180,7 +185,7 @@ class Salesforce(Deals):
     def start_systems(self):
         test_salesforce.load_types()
         self.crm = test_salesforce.Salesforce()
-        return {"salesforce": self.crm.handle, "avalara": fake_avalara.Avalara().handle}
+        return {"salesforce": self.crm.handle, "avalara": self.avalara.handle}
 
     def place(self, numbers):
         def build(number):
@@ -222,10 +227,12 @@ class Stripe(Orders):
 
 
 class KeptOrders(Orders):
-    """The system keeps all its orders, and the node learns from 24."""
+    """The system keeps all its orders, and the node learns from `count`."""
+
+    count = len(LEARNT)
 
     def learn(self):
-        self.place(LEARNT[:24])
+        self.place(LEARNT[: self.count])
         self.play()
 
     def prepare(self):
@@ -255,7 +262,7 @@ class StripeBilling(KeptOrders):
 class Vendure(KeptOrders):
     """Paid and shipped orders of the real shop."""
 
-    source = "vendure"
+    source, count = "vendure", 24
 
     def start_systems(self):
         self.shop, port = vendure.Shop(HOME / "vendure", self.folder, 1001), find_port()

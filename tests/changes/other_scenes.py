@@ -5,6 +5,7 @@ import itertools
 import json
 import re
 import shutil
+from difflib import SequenceMatcher
 
 import test_coupa
 import test_personio
@@ -153,7 +154,11 @@ class RecordedCall(Scene):
         call = (request.method, request.target, request.body)
         if call not in self.known and self.answers:
             self.known[call] = self.answers.pop(0)
-        answer = self.known.get(call, {"status": 503})
+        # A request may echo a part of an altered answer.
+        nearest = (
+            call if call in self.known else max(self.known, key=lambda one: SequenceMatcher(None, str(one), str(call)).ratio())
+        )
+        answer = self.known[nearest]
         body = answer.get("body")
         body = body | {"request_number": next(self.numbers)} if isinstance(body, dict) else body
         return Answer(answer.get("status", 200), body, answer.get("headers", {}))

@@ -77,6 +77,11 @@ class Sync(Scene):
         self.node.run_program("sync", "plan", self.kind)
         self.node.run_program("sync", "start", self.kind)
         self.wait_for_rest()
+        # A member that an answer has only once needs ten answers.
+        for number in range(COUNT - 9, COUNT + 1):
+            self.erp.save(str(number), name=f"Known {number} GmbH")
+            self.poll(self.source, "erp")
+            self.wait_for_rest()
         self.poll(self.source, "erp")
 
     def prepare(self):

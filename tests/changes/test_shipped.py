@@ -43,5 +43,5 @@ def test_no_change_writes_a_wrong_value_and_each_that_matters_is_named(tmp_path,
     with SCENES[name](tmp_path / name) as scene:
         verdicts = scene.run()
     assert verdicts
-    faults = [f"{change}: {verdict}" for change, verdict in verdicts.items() if verdict not in ("same", "named")]
+    faults = [f"{change}: {verdict}" for change, verdict in verdicts.items() if verdict not in ("same", "named", "stopped")]
     assert not faults, "\n".join(faults)

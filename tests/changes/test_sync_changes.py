@@ -223,3 +223,45 @@ def test_may_change_frees_only_its_members_and_releases_what_is_held(firm):
     firm.deploy("connectors/crm.yaml", "fax, one", "phone")
     wait_for_names(firm, 1, 2, 3)
     firm.wait_for_calm()
+
+
+def test_a_member_that_stays_as_null_beside_its_successor_erases_nothing(firm):
+    firm.start(20)
+    firm.crm.alter = Alteration("retired", "phone", "phone_number")
+    rename_firms(firm.crm, 1, 2, 3)
+    firm.wait_for_change("`phone` is empty; it is probably `phone_number` now")
+    firm.deploy(MAPPING, r"row\.phone", "row.phone_number")
+    wait_for_names(firm, 1, 2, 3)
+    assert firm.erp.list_values("phone") == list_phones()
+    firm.wait_for_calm()
+    empty_phones(firm, 4)
+
+
+def test_a_new_value_in_place_of_a_named_one_erases_nothing(firm):
+    """Most customers take the mapping's last branch, and one has another named value."""
+    phone = "row.line == 'desk' ? '+49 40 1' : row.line == 'hall' ? '+49 40 2' : null"
+    file = firm.node.integration / MAPPING
+    file.write_text(file.read_text().replace("default(row.phone, null)", phone))
+    for number, line in enumerate(["hall", *["desk"] * 4, *["none"] * 15], 1):
+        phone = {"desk": "+49 40 1", "hall": "+49 40 2"}.get(line)
+        for system in (firm.crm, firm.erp):
+            system.rows[str(number)] = (
+                {"id": str(number), "version": "0", "line": line} | build_customer(number) | {"phone": phone}
+            )
+    firm.start(20)
+    firm.crm.alter = Alteration("revalued", "line", "office", "desk")
+    rename_firms(firm.crm, 2)
+    firm.wait_for_change("`line` has the new value `office`")
+    rename_firms(firm.crm, 7)
+    wait_for_names(firm, 7)
+    assert [write for write in firm.erp.writes if write[1] == "phone"] == []
+
+
+def test_a_change_back_travels_from_a_system_without_a_time_of_change(firm):
+    file = firm.node.integration / MAPPING
+    file.write_text(file.read_text().replace("row.version", "null"))
+    firm.start(2)
+    for name in ("Alpha", "Beta", "Alpha", "Beta"):
+        firm.crm.save("1", name=name)
+        firm.wait_for(lambda name=name: firm.erp.rows["1"]["name"] == name, f"the name {name}")
+    firm.assert_no_exception_ever()

@@ -163,11 +163,13 @@ class Scene(contextlib.ExitStack):
         # The texts that expressions name, and the keys of tables.
         literals = set(re.findall(r"(?m)(?<=')[A-Za-z]\w*(?=')|^[A-Za-z]\w*(?=,)", text))
 
-        def is_choice(value):
-            return isinstance(value, str) and value in literals
-
         # An id is data, even where a fake's looks like a word.
-        choices = sorted({(name, one) for name, values in read.items() for one in values if is_choice(one) and name != "id"})
+        ids = [one for name, values in self.members.items() if name.lower() == "id" for one in values]
+
+        def is_choice(value):
+            return isinstance(value, str) and value in literals and value not in ids
+
+        choices = sorted({(name, value) for name, values in read.items() for value in values if is_choice(value)})
         kinds = [
             [Alteration("renamed", name, draw.choice([f"{name}_new", "successor"])) for name in read],
             [Alteration("nested", name, "moved") for name in read],
@@ -194,7 +196,7 @@ class Scene(contextlib.ExitStack):
         self.play()
 
     def judge(self, alteration, expected):
-        """Returns `same`, `named`, or what is wrong."""
+        """Returns `same`, `named`, `stopped`, or what is wrong."""
         self.begin_trial(alteration)
         name, started_at = re.compile(rf"(?<![\w-]){re.escape(alteration.member)}(?![\w-])"), time.monotonic()
         written, written_at = None, started_at
@@ -202,13 +204,19 @@ class Scene(contextlib.ExitStack):
             before, written, reports = written, Counter(self.list_written()), self.list_reports()
             written_at = written_at if written == before else time.monotonic()
             quiet = time.monotonic() - written_at
-            if wrong := written - expected:
+            # A package may block a record because of an unknown value, and say so.
+            is_unknown = alteration.kind == "revalued"
+            if is_unknown and any(f'"{alteration.to}"' in report for report in reports):
+                return "stopped"
+            if (wrong := written - expected) and (quiet > QUIET or not is_unknown):
                 lacking = expected - written
                 return f"WRONG: it wrote {list(wrong)[:3]}, and not {list(lacking)[:3]}; {reports[:2]}"
             if written == expected and quiet > QUIET / 4 and not self.is_calling():
                 return "same"
             if quiet > QUIET and any(name.search(report) for report in reports):
                 return "named"
+            if quiet > QUIET and is_unknown and self.node.list_exceptions():
+                return "stopped"
             # A call whose answer is unclear is reported only after two minutes.
             if quiet > (PATIENCE * 1.25 if self.is_calling() and not reports else PATIENCE / 4):
                 return f"UNNAMED: it did not write {list(expected - written)[:2]}; {reports[:2]}"

@@ -73,6 +73,15 @@ impl StepList {
         self.steps.iter().filter_map(|step| Some((step, step.call.as_ref()?.operation.as_ref()?)))
     }
 
+    /// Drops the cached answers of its steps, and of the operations that they call.
+    #[doc(hidden)]
+    pub fn clear_caches(&self) {
+        for (step, called) in self.list_called() {
+            step.cache.iter().for_each(|cache| cache.clear());
+            called.steps.iter().for_each(|steps| steps.clear_caches());
+        }
+    }
+
     /// Calls `see` for every expression, with true if it is optional or may not be evaluated.
     pub(crate) fn visit_formulas(&self, see: &mut dyn FnMut(&Formula, bool)) {
         for step in &self.steps {

@@ -213,6 +213,8 @@ impl ConnectorContext {
     ) -> StepResult {
         let (row, now, HeldDocument { label }) = (&work.row, self.deps.clock.now(), held);
         let title = &self.contract.title;
+        // A cached answer is not judged again.
+        whole.steps.iter().for_each(|steps| steps.clear_caches());
         if is_applied && whole.steps.is_none() && whole.uncertain == UncertaintyPolicy::Hold {
             let why = format!("the system did it, and cannot be asked again, but {title}{CHANGED}{label}");
             return StepResult::Settled(build_outcome(row, OutcomeClass::Dead, Value::Null, &why, None));

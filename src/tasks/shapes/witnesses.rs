@@ -18,6 +18,9 @@ use super::{LOOK, PAGE, ShapeWatch};
 /// Maximum number of records that are read in the system for one field.
 const WITNESSES_MAX: usize = 8;
 
+/// So many must have lost it too, since one may have been edited together with the record.
+const LOST_MIN: usize = 2;
+
 /// Maximum number of pages of records in which they are looked for.
 const PAGES_MAX: usize = 20;
 
@@ -70,7 +73,17 @@ impl Witnesses {
             .as_ref()
             .filter(|read| connector.operations.get(*read).is_some_and(|one| one.is_read));
         let (Some(read), mut lost, mut is_kept) = (read, 0, false) else { return Ok(None) };
-        for (id, copy) in self.list_witnesses(subscription, request).await? {
+        let mut witnesses = Vec::new();
+        if request.is_for_value {
+            let own = self.router.state(&request.record).await.map_err(|error| error.to_string())?;
+            let own =
+                own.and_then(|state| recall_copy(&state, &subscription.system)?.fields.path(field).cloned());
+            witnesses = self.list_witnesses(subscription, request, own.as_ref()).await?;
+        }
+        if witnesses.len() < LOST_MIN {
+            witnesses = self.list_witnesses(subscription, request, None).await?;
+        }
+        for (id, copy) in witnesses {
             let result = self.dispatcher.read(&connector.name, read, &Value::map([("id", id)])).await;
             let result = result.map_err(|error| format!("{error:?}"))?;
             // It may be gone, or merged into another.
@@ -88,16 +101,16 @@ impl Witnesses {
                 return Ok(Some(true));
             }
         }
-        // One other record may have been edited together with this one.
-        Ok(if lost > 1 { Some(false) } else { is_kept.then_some(true) })
+        Ok(if lost >= LOST_MIN { Some(false) } else { is_kept.then_some(true) })
     }
 
-    /// Returns the id and the known values of other records that have the field there. Those with a call under way come last, since they
-    /// may have been emptied too.
+    /// Returns the id and the known values of other records that have the field there, with the value `wanted` if that is given. Those with
+    /// a call under way come last, since they may have been emptied too.
     async fn list_witnesses(
         &self,
         subscription: &Subscription,
         request: &WitnessRequest,
+        wanted: Option<&Value>,
     ) -> Result<Vec<(Value, Value)>, String> {
         let WitnessRequest { record, field, .. } = request;
         let (mut idle, mut busy, mut after) = (Vec::new(), Vec::new(), None::<EntityId>);
@@ -113,8 +126,13 @@ impl Witnesses {
                 else {
                     continue;
                 };
-                let copy = recall_copy(&state, &subscription.system)
-                    .filter(|copy| !copy.is_gone && copy.fields.path(field).is_some());
+                let copy = recall_copy(&state, &subscription.system).filter(|copy| {
+                    !copy.is_gone
+                        && copy
+                            .fields
+                            .path(field)
+                            .is_some_and(|value| wanted.is_none_or(|wanted| value == wanted))
+                });
                 let witness = state.field(&subscription.id_path()).cloned().zip(copy.map(|copy| copy.fields));
                 if state.pending.is_empty() { &mut idle } else { &mut busy }.extend(witness);
                 if idle.len() == WITNESSES_MAX {

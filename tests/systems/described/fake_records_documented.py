@@ -9,7 +9,7 @@ from typing import Any
 from fake_records import Fake, Row, stamp
 from kit import Answer, Request
 from order_sources import to_text
-from test_salesforce import load_types
+from test_salesforce import describe, load_types
 
 
 class Salesforce(Fake):
@@ -17,6 +17,8 @@ class Salesforce(Fake):
         match request.method, request.path.split("/")[4:]:
             case "GET", [("query" | "queryAll") as how]:
                 return self.select(request.query["q"], how == "queryAll")
+            case "GET", ["sobjects", kind, "describe"]:
+                return describe(kind)
             case "POST", ["sobjects", kind]:
                 return Answer(201, {"id": self.save(kind, self.make_id(), request.json)})
             case "PATCH", ["sobjects", kind, field, value]:
@@ -90,6 +92,8 @@ class NetSuite(Fake):
         if request.path.endswith("/suiteql"):
             return {"items": self.select(request.json["q"]), "hasMore": False}
         kind, _, number = request.path.removeprefix("/services/rest/record/v1/").partition("/")
+        if kind not in ("customer", "nonInventorySaleItem"):
+            return Answer(404, {"o:errorDetails": [{"o:errorCode": "NONEXISTENT_ID", "detail": f"The fake has no {kind}."}]})
         rows = self.rows[{"customer": "customer", "nonInventorySaleItem": "item"}[kind]]
         if request.method == "GET":
             same = (row for row in rows.values() if number in (row["id"], f"eid:{row['externalId']}"))

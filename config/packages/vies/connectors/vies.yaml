@@ -30,7 +30,7 @@ operations:
       - when: "string([default(body.errorWrappers, []), default(body.userError, '')]).matches('UNAVAILABLE|MAX_CONCURRENT_REQ|TIMEOUT')"
         is: busy
         detail: the member state cannot be asked just now
-      - {when: "status == 200 && has(body.valid)", is: ok, result: {valid: body.valid, consultation: "or_null(default(body.requestIdentifier, null))"}}
+      - {when: "status == 200 && (has(body.valid) || !has(body.errorWrappers))", is: ok, result: {valid: body.valid, consultation: "or_null(default(body.requestIdentifier, null))"}}
       - {when: "default(body.errorWrappers[0].error, '') == 'INVALID_INPUT'", is: ok, result: {valid: false}}
       - {when: "status in [200, 400, 403]", is: failed, detail: "body.errorWrappers[0].error"}
 

@@ -57,7 +57,7 @@ functions:
       date: "date(timestamp(default(note.effective_at, note.created)), company_zone())"
       lines: "credited.map(line, stripe_to_line(merge(line, default(by_id[line.credits][0], {})), note.currency, rates, skus))"
       total: "stripe_money(note.total, note.currency)"
-      refunds: "note.refunds.map(one, default(one.type, 'refund') == 'refund', {'id': one.refund, 'amount': stripe_money(one.amount_refunded, note.currency)})"
+      refunds: "note.refunds.map(one, default(one.type, 'refund') != 'payment_record_refund', {'id': one.refund, 'amount': stripe_money(one.amount_refunded, note.currency)})"
       to_balance: >-
         stripe_money(default(note.customer_balance_transaction, null) == null ? 0 : note.post_payment_amount - refunded - default(note.out_of_band_amount, 0), note.currency)
 
@@ -132,7 +132,7 @@ functions:
   stripe_state_refunds:
     takes: {note: stripe_credit_note}
     returns: [stated_payment]
-    is: "note.refunds.map(one, default(one.type, 'refund') == 'refund', stripe_state_payment(one.refund, note.created, -one.amount_refunded, note.currency))"
+    is: "note.refunds.map(one, default(one.type, 'refund') != 'payment_record_refund', stripe_state_payment(one.refund, note.created, -one.amount_refunded, note.currency))"
 
   # A negative invoice, or a credit note for the balance, is a credit of a sale of nothing.
   stripe_state_balance_note:
