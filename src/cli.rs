@@ -37,6 +37,7 @@ mod eval;
 mod failure;
 mod faults;
 mod figures;
+mod first_contact;
 mod help;
 mod hints;
 mod import;

@@ -13,6 +13,7 @@ mod dev;
 mod env_file;
 pub(crate) mod fake;
 mod faults;
+mod first_contact;
 mod folder;
 mod generated;
 mod inbox;

@@ -132,11 +132,6 @@ impl MemberRead {
     pub fn is_absent(&self) -> bool {
         self.present == 0 && self.lacking.is_some()
     }
-
-    /// Returns the first of its compared values that the expression does not name.
-    pub fn find_unnamed(&self) -> Option<&SmolStr> {
-        self.values.iter().find(|one| !one.is_named).map(|one| &one.text)
-    }
 }
 
 /// The reads of one document.

@@ -113,7 +113,8 @@ pub fn find_cause(process: &Process, entity: &EntityId, state: &State, exception
 }
 
 /// Replaces the key of the entity, quotations, and words with digits in a sentence. O(length).
-fn generalize(text: &str, key: &str) -> String {
+#[doc(hidden)]
+pub fn generalize(text: &str, key: &str) -> String {
     // A shorter key is part of other words. With a digit, its own word varies anyway.
     let text =
         if key.chars().count() < KEY_MIN { Cow::Borrowed(text) } else { text.replace(key, VARIES).into() };

@@ -32,7 +32,8 @@ mod form;
 #[doc(hidden)]
 pub mod history;
 pub mod keys;
-mod made_up;
+#[doc(hidden)]
+pub mod made_up;
 
 pub use form::check;
 

@@ -369,7 +369,7 @@ pub(super) enum ConnectorsCommand {
     Import(import::Args),
     /// Make one call, and show request, answer and result.
     Try(trial::Args),
-    /// Say what the account lacks for a connector, and how to add it. Only reads.
+    /// Say what the account lacks, and which of its last documents would stop. Only reads.
     Check(verify::CheckArgs),
     /// Run the test kits of the roles that a connector fills. Writes test documents.
     Verify(verify::VerifyArgs),

@@ -62,7 +62,7 @@ pub(super) struct TrialTarget {
     sign_in: SignInOptions,
     /// The integration's directory.
     #[arg(long, value_name = "DIR", default_value_os_t = config_dir())]
-    config_dir: PathBuf,
+    pub(super) config_dir: PathBuf,
 }
 
 /// The ways to sign in without a node.
@@ -191,7 +191,7 @@ pub(super) fn reword(text: &str, integration: &Integration, connector: &str) -> 
 }
 
 /// Replaces the HTML with which a message ends by the page's title.
-fn cut_web_page(text: &str) -> Cow<'_, str> {
+pub(super) fn cut_web_page(text: &str) -> Cow<'_, str> {
     let lower = text.to_ascii_lowercase();
     let Some(at) = ["<!doctype html", "<html"].iter().filter_map(|mark| lower.find(mark)).min() else {
         return text.into();

@@ -11,18 +11,23 @@ use syncline_connector::contract::{ConnectorDef, Setting};
 use syncline_connector::read_reference;
 use syncline_connector::step_run::StepFailure;
 use syncline_connector::trial::{TrialSession, VerifiedStep};
+use syncline_integration::dry_run::DESCRIBE_OBJECT;
 use syncline_integration::suite::subscribers::SubscriberKit;
 
-use super::CliError;
+use super::first_contact::explain_unlisted;
 use super::output::{Printer, note};
 use super::paint::Style;
 use super::progress::ProgressLine;
 use super::trial::{TrialTarget, explain_failure, open_wire, reword, to_deps};
+use super::{CliError, first_contact};
 
 const CHECK_EXAMPLES: &str = "\
 Examples:
   syncline connectors check odoo
-It only reads. The exit code is 1 if the account lacks something.";
+  syncline connectors check shopify --save
+It only reads. It makes the connector's checks, plans the last 100 documents of
+each source that polls it, and compares it with the system's own description.
+The exit code is 1 if a check finds that the account lacks something.";
 
 const VERIFY_EXAMPLES: &str = "\
 Examples:
@@ -37,6 +42,9 @@ dropped once, and each operation is repeated; nothing may be there twice.";
 pub(super) struct CheckArgs {
     #[command(flatten)]
     target: TrialTarget,
+    /// Write the documents, with made-up personal data, as a test in `sources/`.
+    #[arg(long)]
+    save: bool,
 }
 
 #[derive(Debug, clap::Args)]
@@ -60,20 +68,29 @@ pub(super) async fn check(args: CheckArgs, out: Printer) -> Result<(), CliError>
     let integration = args.target.load(&wire).await?;
     let contract = &integration.connectors[name.as_str()];
     let count = contract.checks.steps.len();
-    if count == 0 {
+    let sources = first_contact::list_sources(&integration, name);
+    let is_polled = sources.iter().any(|source| source.poll.is_some());
+    if count == 0 && !is_polled && !contract.operations.contains_key(DESCRIBE_OBJECT) {
         let fix = format!(
             "add `checks` to its file, or make a call that only reads: `syncline connectors try {name} OPERATION`"
         );
-        return Err(CliError::input(format!("connector `{name}` has no checks")).fix(fix));
+        let unlisted =
+            sources.iter().map(|one| format!("\nSource `{}`: {}", one.name, explain_unlisted(one)));
+        let why = format!("connector `{name}` has no checks, and no source polls it");
+        return Err(CliError::input(why + &unlisted.collect::<String>()).fix(fix));
     }
     let progress = ProgressLine::start(format!("checking {name}"));
-    let findings = TrialSession::new(&integration.connectors, to_deps(&wire, false)).check(contract).await;
+    let mut session = TrialSession::new(&integration.connectors, to_deps(&wire, false));
+    let findings = session.check(contract).await;
     drop(progress);
     let mut findings = findings.map_err(|error| explain_failure(&error, &integration, name))?;
     for finding in &mut findings {
         finding.reason = reword(&finding.reason, &integration, name);
     }
-    let report = json!({"connector": name, "checks": count, "missing": findings.iter().map(to_json).collect::<Vec<_>>()});
+    let save_in = args.save.then_some(args.target.config_dir.as_path());
+    let contact = Box::pin(first_contact::run(&integration, session, name, save_in)).await?;
+    let missing: Vec<_> = findings.iter().map(to_json).collect();
+    let report = json!({"connector": name, "checks": count, "missing": missing, "sources": contact.sources, "descriptions": contact.descriptions});
     out.print_report(&report, |_| {
         let mut text = String::new();
         for finding in &findings {
@@ -81,12 +98,16 @@ pub(super) async fn check(args: CheckArgs, out: Printer) -> Result<(), CliError>
             let _ = writeln!(text, "{} {}", out.paint(Style::Bad, &format!("{check}:")), finding.reason);
             let _ = finding.fix.as_ref().map(|fix| writeln!(text, "  fix: {fix}"));
         }
-        match findings.len() {
-            0 => format!("{} has all that the connector checks for.", contract.title),
+        let verdict = match (count, findings.len()) {
+            (0, _) => format!("The connector for {} has no checks.", contract.title),
+            (_, 0) => format!("{} has all that the connector checks for.", contract.title),
             _ => format!("{text}\n{} is not ready.", contract.title),
-        }
+        };
+        [vec![verdict], first_contact::render(&contact, &integration, name, out)].concat().join("\n\n")
     })?;
-    if findings.is_empty() { Ok(()) } else { Err(CliError::Reported) }
+    // Without checks, only the documents tell whether the account can be read at all.
+    let is_ready = if count == 0 { !contact.has_read_nothing() } else { findings.is_empty() };
+    if is_ready { Ok(()) } else { Err(CliError::Reported) }
 }
 
 pub(super) async fn verify(args: VerifyArgs, out: Printer) -> Result<(), CliError> {

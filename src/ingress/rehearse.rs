@@ -11,8 +11,9 @@ use syncline_model::value::Value;
 use crate::identify::{Identifier, ListElement, RawMessage};
 use crate::inputs::poll::ReadPage;
 use crate::pipeline::UNTYPED;
+use crate::pipeline::feed::FeedItem;
 use crate::pipeline::gate::{ReceivedMessage, Schemas, check_and_map};
-use crate::source::SourceDef;
+use crate::source::{PollRule, SourceDef};
 
 /// Returns the canonical messages that a source makes of a message, in order. `event_type` replaces the type that the message itself has; polled
 /// items and rows of files have none.
@@ -75,14 +76,24 @@ pub fn rehearse(
     Ok(envelopes)
 }
 
-/// The messages that a node would make of one page of a poll.
+/// An item of a poll, as a message of its source.
+#[doc(hidden)]
+#[derive(Debug, Clone)]
+pub struct PolledItem {
+    /// Its id, which changes with the item.
+    pub id: String,
+    /// Its type.
+    pub event_type: String,
+    /// The item itself.
+    pub body: Value,
+}
+
+/// One page of a poll.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct RehearsedPage {
-    /// The canonical messages of its items.
-    pub envelopes: Vec<Envelope>,
-    /// The reason for each item that would go to quarantine.
-    pub quarantined: Vec<String>,
+    /// Its items.
+    pub items: Vec<PolledItem>,
     /// The cursor after it.
     pub next: Value,
     /// True if another page follows.
@@ -92,40 +103,44 @@ pub struct RehearsedPage {
 /// Reads the `result` of a poll's call that began at `cursor`, and stores nothing.
 ///
 /// # Errors
-/// The source is not polled, or the page does not match it.
+/// The page does not match the poll.
 #[doc(hidden)]
 pub fn rehearse_page(
-    source: &SourceDef,
-    schemas: &Schemas,
+    poll: &PollRule,
     cursor: &Value,
     result: &Value,
     now: Timestamp,
 ) -> Result<RehearsedPage, String> {
-    let poll = source.poll.as_ref().ok_or_else(|| format!("source `{}` is not polled", source.name))?;
     let ReadPage { pieces, next, more } = poll.read_page(cursor, result, now, now)?;
-    let mut page = RehearsedPage { envelopes: Vec::new(), quarantined: Vec::new(), next, more };
-    let headers = Value::Map(std::sync::Arc::default());
-    for piece in &pieces {
-        let received = ReceivedMessage {
-            id: &piece.id,
-            dedupe: &piece.id,
-            event_type: &piece.event_type,
-            sender: &source.name,
-            body: &piece.body,
-            outer: None,
-            headers: &headers,
-            at: now,
-            traceparent: None,
-            is_untyped: piece.is_untyped,
-            evidence: Evidence { content_type: None, key_id: None, body: RawBytes([].into()) },
-        };
-        match check_and_map(source, schemas, &received) {
-            Ok(understood) => {
-                page.quarantined.extend(understood.left_out.map(|why| why.to_string()));
-                page.envelopes.extend(understood.envelopes);
-            }
-            Err(why) => page.quarantined.push(why.to_string()),
-        }
+    let items =
+        pieces.into_iter().map(|FeedItem { id, event_type, body, .. }| PolledItem { id, event_type, body });
+    Ok(RehearsedPage { items: items.collect(), next, more })
+}
+
+/// Returns the canonical messages of a polled item, and the reason if it would go to quarantine. It has both if only some entries of its
+/// lists cannot be mapped.
+#[doc(hidden)]
+pub fn rehearse_item(
+    source: &SourceDef,
+    schemas: &Schemas,
+    item: &PolledItem,
+    now: Timestamp,
+) -> (Vec<Envelope>, Option<String>) {
+    let received = ReceivedMessage {
+        id: &item.id,
+        dedupe: &item.id,
+        event_type: &item.event_type,
+        sender: &source.name,
+        body: &item.body,
+        outer: None,
+        headers: &Value::Map(std::sync::Arc::default()),
+        at: now,
+        traceparent: None,
+        is_untyped: false,
+        evidence: Evidence { content_type: None, key_id: None, body: RawBytes([].into()) },
+    };
+    match check_and_map(source, schemas, &received) {
+        Ok(mapped) => (mapped.envelopes, mapped.left_out.map(|why| why.to_string())),
+        Err(why) => (Vec::new(), Some(why.to_string())),
     }
-    Ok(page)
 }

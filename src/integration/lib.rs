@@ -43,6 +43,8 @@ use syncline_model::document::table::Tables;
 use syncline_model::document::{ParsedDocuments, Problems};
 
 mod difference;
+#[doc(hidden)]
+pub mod dry_run;
 pub mod edits;
 mod environment;
 mod files;

@@ -21,7 +21,7 @@ use super::made_up::MadeUpData;
 use super::{CaseRunner, is_fault, with_subscribers};
 use crate::process::Process;
 
-mod yaml;
+pub mod yaml;
 
 /// The keys of a step, in the order in which they are written.
 type StepKeys = Vec<(&'static str, Value)>;

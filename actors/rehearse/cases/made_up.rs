@@ -25,7 +25,8 @@ const PARTIES: &str = "customer buyer payer payee holder recipient company conta
 const LENGTH_MIN: usize = 3;
 
 /// The personal values of one history, and their replacements.
-pub(super) struct MadeUpData<'a> {
+#[derive(Debug)]
+pub struct MadeUpData<'a> {
     process: &'a Process,
     mask: &'a Mask,
     personal_names: Mask,
@@ -43,7 +44,8 @@ pub(super) struct MadeUpData<'a> {
 }
 
 impl<'a> MadeUpData<'a> {
-    pub(super) fn new(process: &'a Process, mask: &'a Mask, files: &'a BTreeMap<String, String>) -> Self {
+    /// Begins without personal values. The texts of `files` are nobody's data.
+    pub fn new(process: &'a Process, mask: &'a Mask, files: &'a BTreeMap<String, String>) -> Self {
         let files = files.iter().filter(|(name, _)| !name.contains(".test.") && !name.starts_with("people/"));
         let known = files.flat_map(|(name, text)| {
             // Other files have examples, whose names may be those of real people.
@@ -69,7 +71,7 @@ impl<'a> MadeUpData<'a> {
     }
 
     /// Notes the personal values in the data of a message or choice, or in the result of a call.
-    pub(super) fn learn_data(&mut self, message: &str, data: &Value) {
+    pub fn learn_data(&mut self, message: &str, data: &Value) {
         let shown = self.mask.for_message(message).redact(data);
         self.learn("", data, &shown, false);
     }
@@ -147,7 +149,8 @@ impl<'a> MadeUpData<'a> {
             || text.trim().contains(char::is_whitespace)
     }
 
-    fn add_text(&mut self, text: &str) {
+    /// Notes a text as personal, wherever it occurs.
+    pub fn add_text(&mut self, text: &str) {
         let text = text.to_ascii_lowercase();
         let words = list_words(&text);
         let Some((first, last)) = words.first().zip(words.last()) else { return };
@@ -159,7 +162,7 @@ impl<'a> MadeUpData<'a> {
     }
 
     /// Returns a value with made-up data in place of all personal values that were noted.
-    pub(super) fn replace(&mut self, value: &Value) -> Value {
+    pub fn replace(&mut self, value: &Value) -> Value {
         match value {
             Value::Map(members) => {
                 let replace = |(name, member): (&syncline_model::value::SmolStr, &Value)| {
@@ -353,7 +356,7 @@ fn is_date(text: &str) -> bool {
 }
 
 /// Returns true for an amount or a time, whose digits are no part of a personal value even if they look like one.
-fn is_figure(text: &str) -> bool {
+pub fn is_figure(text: &str) -> bool {
     Value::parse_decimal(text).is_some() || MoneyAmount::parse(text).is_some() || is_date(text)
 }
 

@@ -62,6 +62,8 @@ hooks:
 
 changes:
   - version: 3
+    note: "`connectors check` compares the fields that we write with the account's metadata catalog."
+  - version: 3
     note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 3
     note: The packages `item-sync` and `supplier` can use one NetSuite together.

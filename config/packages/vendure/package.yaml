@@ -80,6 +80,8 @@ hooks:
 
 changes:
   - version: 3
+    note: "`connectors check` compares our queries and mutations with the shop's schema."
+  - version: 3
     note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 3
     note: Hooks read and write the extra fields of customers and items.

@@ -1,36 +1,28 @@
-//! Finds out what a node that starts now would do with each order. It runs the shops' polls and the orders' process as a node does, and so
-//! asks the planner with the same `since`, settings and hooks. It answers only calls that read, and stops before the first write.
+//! Finds out what a node that starts now would do with each order. A dry run reads the shops' polls and asks the orders' process, with the
+//! same `since`, settings and hooks. It ends once an order has searched the ERP and has a plan.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use syncline_actors::decide::decide;
 use syncline_actors::decision::Effect;
 use syncline_actors::entity::State;
-use syncline_actors::envelope::{Body, Envelope, Outcome, OutcomeClass};
+use syncline_actors::envelope::Envelope;
 use syncline_actors::letter::{ENTITY, Letter};
 use syncline_actors::value::Value;
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_books::TieOutPlan;
 use syncline_connector::http::wire::SystemWire;
-use syncline_connector::step_run::StepCall;
 use syncline_connector::trial::TrialSession;
-use syncline_ingress::rehearse::rehearse_page;
 use syncline_ingress::source::SourceDef;
 use syncline_integration::Integration;
-use syncline_integration::packages::{AdviceSubject, PackageAdvice};
-use syncline_model::hash::Hash;
-use syncline_model::id::Epoch;
-use syncline_model::record::Record;
+use syncline_integration::dry_run::DryRun;
+use syncline_integration::packages::AdviceSubject;
 
 use crate::cli::progress::ProgressLine;
 use crate::cli::trial::to_deps;
 
 /// The message by which a source reports an order.
 const REPORTED: &str = "order.reported";
-
-/// Maximum number of messages that one order gets. More means that its process reads in a circle.
-const MESSAGES_MAX: usize = 16;
 
 /// A node's handling of an order. Those that need a person come first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -64,23 +56,20 @@ pub(super) struct OrderForecast {
     pub(super) order: Value,
 }
 
-/// A node without a store, whose connectors only read.
-pub(super) struct DryRun<'a> {
-    integration: &'a Integration,
-    session: TrialSession<'a, fn(&str) -> Option<String>>,
-    advice: PackageAdvice,
+/// The dry run of one company's orders.
+pub(super) struct OrderDryRun<'a> {
+    run: DryRun<'a>,
     /// The company's process for orders.
     process: String,
     /// The reasons why items of a poll would wait in quarantine, with their number.
     pub(super) quarantined: BTreeMap<String, usize>,
 }
 
-impl<'a> DryRun<'a> {
+impl<'a> OrderDryRun<'a> {
     pub(super) fn new(integration: &'a Integration, plan: &TieOutPlan, wire: &'a SystemWire) -> Self {
+        let session = TrialSession::new(&integration.connectors, to_deps(wire, false));
         Self {
-            integration,
-            session: TrialSession::new(&integration.connectors, to_deps(wire, false)),
-            advice: PackageAdvice::new(integration),
+            run: DryRun::new(integration, session, SystemClock.now()),
             process: plan.payments.replacen("payment", "order", 1),
             quarantined: BTreeMap::new(),
         }
@@ -92,7 +81,15 @@ impl<'a> DryRun<'a> {
         source: &SourceDef,
     ) -> Result<BTreeMap<String, Option<OrderForecast>>, String> {
         let progress = ProgressLine::start(format!("polling {}", source.name));
-        let (reports, mut forecasts) = (self.poll(source).await?, BTreeMap::new());
+        let (mut reports, mut forecasts) = (BTreeMap::new(), BTreeMap::new());
+        for item in self.run.read_all(source).await? {
+            let (messages, refusal) = self.run.map_item(source, &item);
+            let reported = messages.into_iter().filter(|one| one.body.name() == REPORTED);
+            reports.extend(reported.map(|one| (one.subject.key().to_owned(), one)));
+            if let Some(why) = refusal {
+                *self.quarantined.entry(why).or_default() += 1;
+            }
+        }
         let count = reports.len();
         for (key, report) in reports {
             progress.set_message(format!("planning order {} of {count}", forecasts.len() + 1));
@@ -101,83 +98,33 @@ impl<'a> DryRun<'a> {
         Ok(forecasts)
     }
 
-    /// Reads a source from its start, and returns the newest report of each order.
-    async fn poll(&mut self, source: &SourceDef) -> Result<BTreeMap<String, Envelope>, String> {
-        let (mut reports, mut seen) = (BTreeMap::new(), HashSet::new());
-        let Some(poll) = &source.poll else { return Ok(reports) };
-        let (connector, operation) = poll.call.value.split_once('.').unwrap_or_default();
-        let (subject, mut cursor) = (AdviceSubject::Source(&source.name), poll.start.clone());
-        for number in 0.. {
-            let input = Value::map([("cursor", cursor.clone()), ("page", Value::Int(number))]);
-            let (asked_at, result) = (SystemClock.now(), self.read(connector, operation, input).await?);
-            let page = rehearse_page(source, &self.integration.schemas, &cursor, &result, asked_at)
-                .map_err(|why| self.advice.reword(&why, subject))?;
-            let reported = page.envelopes.into_iter().filter(|one| one.body.name() == REPORTED);
-            reports.extend(reported.map(|one| (one.subject.key().to_owned(), one)));
-            for why in page.quarantined {
-                *self.quarantined.entry(self.advice.reword(&why, subject)).or_default() += 1;
-            }
-            if !page.more {
-                break;
-            }
-            if !seen.insert(Hash::of(page.next.to_json().as_bytes()).to_string()) {
-                return Err(format!("`{}` leads to a page that was read before", poll.call.value));
-            }
-            cursor = page.next;
-        }
-        Ok(reports)
-    }
-
-    async fn read(&mut self, connector: &str, operation: &str, input: Value) -> Result<Value, String> {
-        let found = self.integration.connectors.get(connector).and_then(|one| one.operations.get(operation));
-        let Some(operation) = found.filter(|one| one.is_read).cloned() else {
-            return Err(format!("`{connector}.{operation}` may write, so a preview does not call it"));
-        };
-        let call = StepCall { connector: connector.into(), operation, input, path: String::new() };
-        let answer = self.session.run(&call).await.unwrap_or_else(|error| Err(error.to_string()));
-        answer.map_err(|why| self.advice.reword(&why, AdviceSubject::Connector(connector)))
-    }
-
     /// Gives a report to a new order, and answers its searches in the ERP.
-    async fn plan_order(&mut self, mut message: Envelope) -> Result<Option<OrderForecast>, String> {
+    async fn plan_order(&mut self, message: Envelope) -> Result<Option<OrderForecast>, String> {
         let order = message.body.data().and_then(|report| report.get("order")).cloned().unwrap_or_default();
-        let mut state = State::default();
-        for _ in 0..MESSAGES_MAX {
-            let subject = message.subject.clone();
-            let process = self.integration.catalog.newest(subject.kind());
-            let process = process.ok_or_else(|| format!("there is no process for {subject}"))?;
-            let decision = decide(process, &state, &message).map_err(|why| format!("{subject}: {why}"))?;
-            let (seq, changes, answer) = (state.seq + 1, decision.changes, decision.answer);
-            let envelope = message.clone();
-            state.fold(&Record { seq, epoch: Epoch(1), prev: Hash::default(), envelope, changes, answer });
-            message.id = format!("preview-{seq}").into();
-            // A shop that sells for several companies reports to a process that chooses one.
-            if let Some(letter) = state.pending.values().find_map(read_report) {
-                if letter.to.kind() != self.process {
-                    return Ok(None);
-                }
-                (state, message.subject, message.body) = (State::default(), letter.to, letter.body);
-                continue;
+        let (subject, process) = (message.subject.clone(), &self.process);
+        // A shop that sells for several companies reports to a process that chooses one.
+        let is_wanted = |state: &State, effect: &Effect| match read_report(effect) {
+            Some(letter) => letter.to.kind() == process,
+            None => {
+                &*effect.connector != ENTITY && matches!(read_text(state, "plan.next"), "search" | "identify")
             }
-            let is_searching = matches!(read_text(&state, "plan.next"), "search" | "identify");
-            let Some(call) = state.pending.values().find(|one| is_searching && &*one.connector != ENTITY)
-            else {
-                let (action, reason) = classify(&state);
-                let reason = reason.map(|text| self.advice.reword(text, AdviceSubject::Entity(&subject)));
-                return Ok(Some(OrderForecast { action, reason, order }));
-            };
-            let result = self.read(&call.connector, &call.operation, call.input.clone()).await?;
-            let (effect, class) = (call.id, OutcomeClass::Ok);
-            message.body = Body::Outcome(Outcome {
-                effect,
-                class,
-                result,
-                detail: "".into(),
-                status: None,
-                attempts: 1,
-            });
+        };
+        let followed = self.run.follow(vec![message], is_wanted).await;
+        let rejection = followed.rejection.map(|(id, why)| format!("{id}: {why}"));
+        let refusal = followed.refusal.map(|(of, why)| self.run.reword(&why, AdviceSubject::Connector(&of)));
+        let write =
+            followed.writes.first().map(|call| format!("`{call}` may write, so a preview does not call it"));
+        if let Some(why) = rejection.or(refusal).or(write).or(followed.unreachable) {
+            return Err(why);
         }
-        Err(format!("{} does not come to a plan", message.subject))
+        let (id, state) =
+            followed.records.last().ok_or_else(|| format!("there is no process for {subject}"))?;
+        if state.pending.values().any(|effect| read_report(effect).is_some()) {
+            return Ok(None);
+        }
+        let (action, reason) = classify(state);
+        let reason = reason.map(|text| self.run.reword(text, AdviceSubject::Entity(id)));
+        Ok(Some(OrderForecast { action, reason, order }))
     }
 }
 

@@ -10,7 +10,7 @@ use syncline_connector::http::wire::SystemWire;
 use syncline_integration::Integration;
 use syncline_model::money::MoneyAmount;
 
-use super::dry_run::{DryRun, OrderAction, OrderForecast};
+use super::dry_run::{OrderAction, OrderDryRun, OrderForecast};
 use super::strays::may_belong_to;
 use super::text::group_digits;
 use crate::cli::CliError;
@@ -106,7 +106,8 @@ pub(super) async fn preview(
     strays: &[FindingDocument],
     wire: &SystemWire,
 ) -> Result<Vec<PreviewedOrder>, CliError> {
-    let (mut run, mut previewed, mut others) = (DryRun::new(integration, plan, wire), Vec::new(), orders);
+    let (mut run, mut previewed, mut others) =
+        (OrderDryRun::new(integration, plan, wire), Vec::new(), orders);
     for (place, shop) in plan
         .systems
         .iter()

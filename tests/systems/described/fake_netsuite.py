@@ -110,6 +110,7 @@ class NetSuite:
         self.tax_codes = {"1": "No Tax", "2": "VAT DE Standard", "3": "VAT DE Reduced", "4": "US Sales Tax"}
         self.own_rates = {"2": 12, "3": 7}  # what its own tax engine charges on each line, by code
         self.honours_override = True
+        self.catalog: dict[str, object] = {}  # the properties of the types of records that it describes
         self.records = {"1": {"id": "1", "type": "subsidiary"}}
 
     def list(self, kind):
@@ -124,6 +125,9 @@ class NetSuite:
             assert request.headers["prefer"] == "transient"
             return self.query(request.json["q"], int(request.query["limit"]))
         kind, *path = request.path.removeprefix("/services/rest/record/v1/").split("/")
+        if kind == "metadata-catalog" and path[0] in self.catalog:
+            assert request.headers["accept"] == "application/schema+json"
+            return {"type": "object", "properties": self.catalog[path[0]]}
         source = next((one for one in self.list(kind) if path and path[0] in (one["id"], f"eid:{one.get('externalId')}")), None)
         if path and not source:
             return refuse(404, "NONEXISTENT_EXTERNAL_ID" if "eid:" in path[0] else "NONEXISTENT_ID", "The record does not exist.")

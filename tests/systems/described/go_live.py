@@ -68,7 +68,7 @@ class Shop:
         if request.path != "/orders":
             return [refund for refund in refunds if request.path == f"/orders/{refund['parent_id']}/refunds"]
         found = select_by_status(self.orders, request.query)
-        found = [order for order in found if order["date_modified_gmt"] > request.query["modified_after"]]
+        found = [order for order in found if order["date_modified_gmt"] > request.query.get("modified_after", "")]
         found.sort(key=lambda order: order["id" if request.query["orderby"] == "id" else "date_modified_gmt"])
         return Answer(200, found, {"X-WP-Total": len(found), "X-WP-TotalPages": 1})
 

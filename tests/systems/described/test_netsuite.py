@@ -1,5 +1,6 @@
 """NetSuite as `receivables` and `sales_orders`. Nothing of Oracle's judges the requests: this shows only that the files run."""
 
+import json
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 
@@ -78,6 +79,13 @@ def test_both_roles_are_verified_and_leave_nothing_open(integration, fake):
     assert (fake.list("invoice")[0]["amountRemaining"], fake.list("creditMemo")[0]["unapplied"], fake.stock["4"]) == (0, 0, 100)
     for record in (fake.list("salesOrder")[0], *fake.list("returnAuthorization")):
         assert all(line["isClosed"] for line in record["item"]["items"])
+
+
+def test_a_check_compares_writes_with_the_accounts_catalogue(integration: Integration, fake: NetSuite) -> None:
+    fake.catalog = {"itemReceipt": {"externalId": {}, "tranDate": {"readOnly": True}}}
+    found = json.loads(integration.check("netsuite", "--json"))["descriptions"][0]
+    problems = {one["field"]: one["problem"].split(",")[0] for one in found["mismatches"]}
+    assert problems == {"item": "does not exist", "tranDate": "cannot be set"}
 
 
 def test_the_check_names_what_the_account_lacks(integration, fake):

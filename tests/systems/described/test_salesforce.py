@@ -1,11 +1,13 @@
 """Salesforce as a source of orders. The fake answers only with fields that JSforce's standard schema gives a stock org."""
 
 import functools
+import json
 import re
 from datetime import timedelta
+from typing import Any
 
 import pytest
-from kit import Answer, Node, Refused, Server, money
+from kit import Answer, Integration, Node, Refused, Server, money
 from order_sources import (
     BEFORE_START,
     NOW,
@@ -37,6 +39,18 @@ def find_related(group, kind, name):
     return re.match(r"SObjectDefinition\$(\w+)", load_types()[f"{group}${kind}"][name])[1]
 
 
+def describe(kind: str, changes: dict[str, dict[str, bool]] | None = None) -> Any:
+    """Returns the fields of JSforce's standard schema. That does not say what may be written, so all may be but for `changes`."""
+    if f"Fields${kind}" not in load_types():
+        return Answer(404, [{"errorCode": "NOT_FOUND", "message": "The requested resource does not exist"}])
+    usual = {"createable": True, "updateable": True, "nillable": True, "defaultedOnCreate": False, "relationshipName": None}
+    fields = [usual | {"name": name} | (changes or {}).get(f"{kind}.{name}", {}) for name in load_types()[f"Fields${kind}"]]
+    for name, declared in load_types()[f"ParentReferences${kind}"].items():
+        related = re.findall(r"SObjectDefinition\$(\w+)", declared)
+        fields.append(usual | {"name": f"{name}Id", "relationshipName": name, "referenceTo": related})
+    return {"fields": fields}
+
+
 def opportunity(number, *stages, lines=1, won_at=WON, **more):
     """An opportunity that has been in `stages`. Each line is 10 x 100 with 20 % off."""
     chairs = {"Product2": {"Name": "Chair"}, "ProductCode": "CHAIR-1", "Quantity": 10.0, "UnitPrice": 100.0, "TotalPrice": 800.0}
@@ -60,6 +74,7 @@ def opportunity(number, *stages, lines=1, won_at=WON, **more):
 class Salesforce:
     def __init__(self):
         self.opportunities, self.multiple_currencies, self.hidden, self.rests = [], False, None, []
+        self.changes: dict[str, dict[str, bool]] = {}
 
     def handle(self, request):
         if request.path == "/services/oauth2/token":
@@ -70,6 +85,8 @@ class Salesforce:
         if path == "connect/organization":
             currency = None if self.multiple_currencies else "EUR"
             return {"features": {"multiCurrency": self.multiple_currencies, "defaultCurrencyIsoCode": currency}}
+        if path.endswith("/describe"):
+            return describe(path.split("/")[1], self.changes)
         if path.startswith("query/"):
             return self.to_page(self.rests[int(path.removeprefix("query/"))], 200)
         assert path == "query"
@@ -136,6 +153,20 @@ def crm(tmp_path):
     with Server(crm.handle) as server:
         crm.integration = make_integration(tmp_path, "salesforce", server.url)
         yield crm
+
+
+def test_a_check_compares_reads_and_writes_with_the_orgs_description(crm: Salesforce) -> None:
+    urls = {"salesforce": crm.integration.env["SALESFORCE_URL"]}
+    crm.integration.run_program("add", "subscription", "--use", "stripe,salesforce", "--config-dir", crm.integration.folder)
+    crm.integration = Integration(crm.integration.folder, None, urls)
+    crm.changes = {"Entitlement.Name": {"updateable": False}, "Entitlement.Type": {"nillable": False}}
+    crm.opportunities = [opportunity(1, WON_STAGE)]
+    found = json.loads(crm.integration.check("salesforce", "--json"))["descriptions"][0]
+    problems = {f"{one['object']}.{one['field']}": one["problem"] for one in found["mismatches"]}
+    standard = {name: problem for name, problem in problems.items() if not name.endswith("__c")}
+    assert standard == {"Entitlement.Name": "cannot be changed", "Entitlement.Type": "is required, and is not written"}
+    assert problems["Opportunity.ERP_Status__c"].startswith("does not exist")
+    assert list(found["not_compared"].values()) == [["RenewalForecast__c"]] and found["fields"] > 20
 
 
 def test_checks_name_a_field_that_the_user_cannot_see(crm):

@@ -8,6 +8,7 @@ import json
 import re
 from datetime import timedelta
 from decimal import Decimal
+from pathlib import Path
 
 import graphql
 import pytest
@@ -170,6 +171,34 @@ def list_orders(shop, between=lambda: None):
     return [
         one for page in read_pages(shop.integration, "shopify", "list_changed_orders", CURSOR, between) for one in page["orders"]
     ]
+
+
+def test_a_check_takes_the_newest_orders_also_from_before_the_go_live_and_records_them(shop: Shopify) -> None:
+    old = [order(number, **dict.fromkeys(["processedAt", "updatedAt"], to_text(BEFORE_START))) for number in range(1100, 1205)]
+    shop.orders = [*old, order(1, transactions=[transaction(119, "unheard_of")])]
+    sources = json.loads(shop.integration.check("shopify", "--save", "--json"))["sources"]
+    webhooks, polled = (next(one for one in sources if one["source"] == name) for name in ("shopify", "shopify_poll"))
+    assert "webhooks" in webhooks["not_read"]
+    assert [one["name"] for group in polled["stops"] for one in group["documents"]] == ["shopify-1"]
+    assert [(why.split(":")[0], count) for why, count in polled["unfinished"].items()] == [("`xero` cannot be asked", 99)]
+    assert not polled["recording"]["differing"] and "Berger" not in Path(polled["recording"]["file"]).read_text()
+    assert "100 cases passed" in shop.integration.test("--filter", "document ")
+
+
+def test_a_check_compares_queries_and_mutations_with_the_schema(shop: Shopify) -> None:
+    query = "'mutation($input: CustomerInput!) { customerUpdate(input: $input) { customer { email nome } } }'"
+    body = {"query": query, "variables": {"input": {"notte": "input.note"}}}
+    own = {"extends": "shopify", "operations": {"note": {"method": "POST", "path": "/graphql.json", "body": body}}}
+    (shop.integration.folder / "connectors").mkdir(exist_ok=True)
+    (shop.integration.folder / "connectors/own.yaml").write_text(to_json(own))
+    found = json.loads(shop.integration.check("shopify", "--json"))["descriptions"][0]
+    problems = {f"{one['object']}.{one['field']}": one["problem"].split(",")[0] for one in found["mismatches"]}
+    assert problems == {
+        "Customer.email": "is deprecated",
+        "Customer.nome": "does not exist",
+        "CustomerInput.notte": "does not exist",
+    }
+    assert found["fields"] > 150 and not found["not_compared"]
 
 
 def test_checks_name_what_the_shop_lacks(shop):

@@ -20,6 +20,7 @@ from tests.kit.node import OPENER
 from tests.systems.company import overlay, set_key
 
 from .common import find_ports, make_debtor_key
+from .first_contact import compare_description, plan_orders
 from .odoo import Erp, Erp16
 from .proxy import OWN_HEADERS
 from .staff import OdooStaff
@@ -140,6 +141,14 @@ def test_the_roles_own_steps_leave_the_books_as_they_were_in_another_currency(bo
     for name in ("receivables", "revenue", "tax", "bank", "stock", "drafts"):
         assert after[name] == before[name], name
     assert after["credit_notes"] == before["credit_notes"] + 2 and after["sales_orders"] == before["sales_orders"] + 2
+
+
+def test_a_check_plans_a_shops_orders_and_writes_nothing(books: Books, tmp_path: Path) -> None:
+    plan_orders(books.erp, "odoo", books.integration, tmp_path / "integration")
+
+
+def test_a_check_compares_our_fields_with_the_models(books: Books, tmp_path: Path) -> None:
+    compare_description(books.erp, "odoo", books.integration, tmp_path / "integration")
 
 
 def test_checks_say_what_is_missing(books):

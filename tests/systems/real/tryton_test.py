@@ -16,6 +16,7 @@ import pytest
 from tests.systems.company import set_key
 
 from .common import find_ports, make_debtor_key
+from .first_contact import compare_description, plan_orders
 from .staff import TrytonStaff
 from .tryton import Erp
 
@@ -133,6 +134,14 @@ def books(tmp_path_factory):
 def test_the_roles_hold_with_lost_answers_in_another_currency(books):
     with books.expect_changes("USD"):
         books.integration.verify("tryton", sku="MUG", currency="USD")
+
+
+def test_a_check_plans_a_shops_orders_and_writes_nothing(books: Books, tmp_path: Path) -> None:
+    plan_orders(books.erp, "tryton", books.integration, tmp_path / "integration")
+
+
+def test_a_check_compares_our_fields_with_the_models(books: Books, tmp_path: Path) -> None:
+    compare_description(books.erp, "tryton", books.integration, tmp_path / "integration")
 
 
 def test_checks_pass_and_name_what_is_missing(books):

@@ -79,7 +79,8 @@ fn index_by<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
             )));
         }
         let item = item.into_value()?;
-        let Some(key) = item.get(&member).filter(|key| !key.is_null()) else { continue };
+        let key = crate::trace::get_member(&item, &member, true);
+        let Some(key) = key.filter(|key| !key.is_null()) else { continue };
         let key = normalize(key).to_plain_text();
         reserve(ITEM + key.len())?;
         groups.entry(key.into()).or_default().push(item);

@@ -22,14 +22,15 @@ pub(super) fn write_file(head: &[(&str, Value)], case: &[(&str, Value)], steps: 
     text
 }
 
-pub(super) fn write_map(entries: &[(&str, Value)]) -> String {
+/// Writes the entries of a map in their order.
+pub fn write_map(entries: &[(&str, Value)]) -> String {
     let mut text = String::new();
     write_entries(entries.iter().map(|(key, value)| (*key, value)), 0, &mut text);
     text
 }
 
 /// Writes a map, which is not empty, as an item of a list.
-fn write_item<'v>(entries: impl Iterator<Item = (&'v str, &'v Value)>, indent: usize, out: &mut String) {
+pub fn write_item<'v>(entries: impl Iterator<Item = (&'v str, &'v Value)>, indent: usize, out: &mut String) {
     let dash = out.len() + indent;
     write_entries(entries, indent + 2, out);
     out.replace_range(dash..=dash, "-");

@@ -136,7 +136,7 @@ objects:
     fiscalyear_lock_date, period_lock_date, tax_lock_date, user_fiscalyear_lock_date, user_hard_lock_date: date
     user_sale_lock_date, user_tax_lock_date: date
     account_sale_tax_id, currency_exchange_journal_id, currency_id, expense_currency_exchange_account_id: list
-    income_account_id, income_currency_exchange_account_id: list
+    income_account_id, income_currency_exchange_account_id, partner_id: list
   odoo_country: {id: number}
   odoo_country_state: {id: number}
   odoo_currency:

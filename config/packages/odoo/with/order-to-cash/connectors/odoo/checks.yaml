@@ -107,6 +107,14 @@ checks:
       Products, Pricelists, after enabling them in the settings). Deactivate a currency that you do not use.
 
 operations:
+  # A new customer is not created, so their order is planned as one of the company itself.
+  stand_in_for_ensure_customer:
+    steps:
+      company:
+        call: search
+        with: {model: "'res.company'", domain: "company_id() == 0 ? [] : [['id', '=', company_id()]]", fields: "['partner_id']", limit: 1}
+    result: {id: "string(steps.company.rows[0].partner_id[0])"}
+
   find_balance_method:
     steps:
       code: {result: "default(lookup('odoo', 'gift_card_account', 'value'), '')"}

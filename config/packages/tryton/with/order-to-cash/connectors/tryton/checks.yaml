@@ -104,6 +104,12 @@ checks:
     fix: Give each product that is sold an account category, and the shop's SKU as its code.
 
 operations:
+  # A new customer is not created, so their order is planned as one of the company itself.
+  stand_in_for_ensure_customer:
+    steps:
+      company: {call: read, with: {model: "'company.company'", id: tryton_company(), fields: "'party.id'"}}
+    result: {id: string(steps.company.party.id)}
+
   get_date_by_rpc:
     method: POST
     path: /rpc/
