@@ -392,7 +392,7 @@ impl MemberShape {
                 (self.counts, self.run, self.is_waived) = (MemberCounts::default(), (0, 0), true);
             }
             Some((Deviation::Retyped { .. }, _)) => {
-                (self.kinds, self.counts.typed) = (ValueKinds::default(), 0)
+                (self.kinds, self.counts.typed) = (ValueKinds::default(), 0);
             }
             _ => {}
         }

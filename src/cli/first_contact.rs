@@ -130,7 +130,9 @@ pub(super) async fn run(
             recording: folder.map(|folder| save(&run, source, &plans, folder)).transpose()?,
             ..SourceFindings::default()
         };
-        plans.into_iter().for_each(|plan| findings.add(plan));
+        for plan in plans {
+            findings.add(plan);
+        }
         findings.stops.sort_by_key(|group| std::cmp::Reverse(group.documents.len()));
         sources.push(findings);
     }

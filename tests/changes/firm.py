@@ -1,6 +1,7 @@
 """A firm with its own files (`config/`): a CRM and an ERP in a sync, a shop that sends webhooks, and a market that is polled."""
 
 import itertools
+import json
 import shutil
 from contextlib import ExitStack
 from decimal import Decimal
@@ -86,7 +87,7 @@ class Firm(ExitStack):
         return self.node.read("drift")["items"]
 
     def count_held(self):
-        return sum(row["held"] for node in self.nodes for row in node.request("GET", "/v1/drift").body["items"])
+        return sum(row["held"] for node in self.nodes for row in json.loads(node.fetch("GET", "/v1/drift").body)["items"])
 
     def wait_for_change(self, *texts):
         """Returns the only exception, which must have these texts."""

@@ -94,7 +94,7 @@ fn build_claim(number: usize, sku: &str, currency: &str) -> Value {
     json!({
         "id": format!("C-{number}"), "changed": "2026-01-01T00:00:00Z", "sku": sku, "currency": currency, "who": "Quillfeather",
         "details": {"x1": "Zacharias", "x2": "zq@mailbox.example", "x3": "4915112345678"},
-        "channel": if number % 2 == 0 { "voucher" } else { "" }, "discount": "0.00",
+        "channel": if number.is_multiple_of(2) { "voucher" } else { "" }, "discount": "0.00",
         "seen": {"y": 52.520_008, "d": "1984-03-17", "t": "sk_live_9f8e7d"},
     })
 }

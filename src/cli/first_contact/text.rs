@@ -57,7 +57,7 @@ fn render_source(found: &SourceFindings, out: Printer) -> Vec<String> {
     match &found.unread {
         Some(unread) if !unread.is_empty() => parts.push(render_unread(unread)),
         None if found.documents > 0 => {
-            parts.push(wrap("No document was mapped, so unread members are not listed.", 2))
+            parts.push(wrap("No document was mapped, so unread members are not listed.", 2));
         }
         _ => {}
     }
@@ -85,9 +85,10 @@ fn render_stops(group: &StopGroup, out: Printer) -> String {
 fn render_unread(unread: &[UnreadMember]) -> String {
     let mut places = BTreeMap::<_, Vec<_>>::new();
     for UnreadMember { answer, member, count } in unread {
-        let (place, name) = member
-            .rsplit_once('.')
-            .map_or((answer.clone(), &**member), |(outer, name)| (format!("{answer}, in {outer}"), name));
+        let (place, name) = member.rsplit_once('.').map_or_else(
+            || (answer.clone(), &**member),
+            |(outer, name)| (format!("{answer}, in {outer}"), name),
+        );
         places.entry(place).or_default().push(format!("{name}\u{0}({count})"));
     }
     // A name stays on one line with its count.

@@ -13,7 +13,8 @@ pub(super) fn list_process_reads(integration: &Integration) -> Vec<(Arc<SystemSh
     let Integration { sources, connectors, catalog, files, .. } = integration;
     let sources = sources.values().map(|one| (one.shapes.clone(), list_for_source(one, catalog)));
     let connectors = connectors.values().map(|one| (one.shapes.clone(), list_for_connector(one, catalog)));
-    let (mut all, vocabulary) = (Vec::from_iter(sources.chain(connectors)), Vocabulary::new(files.clone()));
+    let (mut all, vocabulary) =
+        (sources.chain(connectors).collect::<Vec<_>>(), Vocabulary::new(files.clone()));
     for (_, reads) in &mut all {
         reads.vocabulary = vocabulary.clone();
     }

@@ -31,7 +31,7 @@ impl<'a> Evaluator<'a> {
                 );
             }
             (_, Some(Value::List(items))) => {
-                trace::note_comparison(text, items.iter().filter_map(Value::as_text))
+                trace::note_comparison(text, items.iter().filter_map(Value::as_text));
             }
             (_, literal) => trace::note_comparison(text, literal.and_then(Value::as_text).into_iter()),
         }
