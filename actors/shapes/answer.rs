@@ -2,10 +2,9 @@
 
 use syncline_expr::trace::ReadLog;
 use syncline_model::id::EntityId;
-use syncline_model::value::SmolStr;
 
 use crate::clearing::Absences;
-use crate::fields::FieldLoss;
+use crate::fields::{FieldLoss, LostValue};
 use crate::stream::Visit;
 use crate::system::{HeldDocument, SystemShapes};
 
@@ -17,7 +16,7 @@ pub struct AnsweredRecord<'r> {
     /// True if the call has only read it.
     pub is_read: bool,
     /// The members that its mapping has read in vain, and the fields that would lose their values.
-    pub losses: Option<(Absences, Vec<(FieldLoss, SmolStr)>)>,
+    pub losses: Option<(Absences, Vec<LostValue>)>,
 }
 
 /// The verdict on a call's answers.
@@ -45,7 +44,7 @@ impl SystemShapes {
         match record {
             Some(AnsweredRecord { is_read: false, losses, .. }) => {
                 let mut losses = losses.iter().flat_map(|(_, losses)| losses);
-                if held.is_some() || losses.any(|(loss, _)| *loss != FieldLoss::Replaced) {
+                if held.is_some() || losses.any(|lost| lost.loss != FieldLoss::Replaced) {
                     return AnswerVerdict::WithoutRecord;
                 }
             }

@@ -12,7 +12,7 @@ use syncline_model::id::EntityId;
 use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
-use crate::fields::{FieldLoss, WitnessRequest};
+use crate::fields::{FieldLoss, LostValue, WitnessRequest};
 use crate::member::{Deviation, FAMILIAR, Finding, KNOWN, MemberShape, PATIENCE, Reach};
 use crate::names::is_similar;
 use crate::stream::{StreamShape, Visit};
@@ -43,25 +43,33 @@ struct AbsentMember {
     deviation: Option<Deviation>,
     /// True if only witnesses can tell soon enough whether that is a change.
     needs_witness: bool,
+    /// The value of its successor.
+    inherited: Option<Value>,
 }
 
 impl AbsentMember {
     fn has_value(&self) -> bool {
         matches!(self.deviation, Some(Deviation::NewValue { .. }))
     }
+
+    /// Returns true if its successor has the very value that a field would lose.
+    fn has_moved(&self, lost: &LostValue) -> bool {
+        let is_same = |value: &Value| {
+            value.to_plain_text().trim().eq_ignore_ascii_case(lost.old.to_plain_text().trim())
+        };
+        self.inherited.as_ref().is_some_and(is_same)
+    }
 }
 
-/// Returns the unread member that has a value, if the member of `read` is empty and may have been retired for it.
-fn find_heir(document: &DocumentReads, read: &MemberRead, member: &MemberShape) -> Option<SmolStr> {
+/// Returns the path and the value of an unread member, if the member of `read` is empty and may have been retired for it.
+fn find_heir(document: &DocumentReads, read: &MemberRead, member: &MemberShape) -> Option<(SmolStr, Value)> {
     let map = document.members[read.parent].maps.1.as_ref().filter(|_| read.kinds == ValueKinds::EMPTY)?;
     let is_read =
         |name: &str| document.members.iter().any(|one| one.parent == read.parent && one.name == name);
-    let has_value = |path: &SmolStr, value: &Value| {
-        let inner = path.split_once('.').map_or(Some(value), |(_, name)| value.get(name));
-        inner.is_some_and(|inner| ValueKinds::of(inner) != ValueKinds::EMPTY)
-    };
     map.iter().find_map(|(name, value)| {
-        member.find_likely((name, value)).filter(|path| has_value(path, value) && !is_read(name))
+        let path = member.find_likely((name, value)).filter(|_| !is_read(name))?;
+        let value = value.get(&member.name).unwrap_or(value);
+        (ValueKinds::of(value) != ValueKinds::EMPTY).then(|| (path, value.clone()))
     })
 }
 
@@ -69,9 +77,10 @@ impl StreamShape {
     /// Returns a read of the member `at`, if it was in vain.
     fn find_absent(&self, document: &DocumentReads, read: &MemberRead, at: usize) -> Option<AbsentMember> {
         let member = &self.members[at];
+        let (successor, inherited) = find_heir(document, read, member).unzip();
         let (deviation, is_unbroken, needs_witness) = if let Some(value) = member.list_novel(read).first() {
             (Some(Deviation::of_value(value)), true, true)
-        } else if let Some(successor) = find_heir(document, read, member) {
+        } else if let Some(successor) = successor {
             let (names, name) = (self.members[member.parent].names.as_ref(), successor.split('.').next()?);
             let is_new = member.suspicion.is_some() || names.is_some_and(|names| !names.has(name));
             (Some(Deviation::Retired { successor }), is_new, !is_new)
@@ -80,7 +89,7 @@ impl StreamShape {
         };
         let (stream, unbroken) =
             (document.stream.clone(), if is_unbroken { member.counts.values } else { 0 });
-        Some(AbsentMember { stream, at, read: read.clone(), unbroken, deviation, needs_witness })
+        Some(AbsentMember { stream, at, read: read.clone(), unbroken, deviation, needs_witness, inherited })
     }
 }
 
@@ -94,10 +103,11 @@ impl SystemState {
     fn find_suspect<'a>(
         &self,
         absences: &'a Absences,
-        (loss, field): (FieldLoss, &str),
+        lost: &LostValue,
         can_witness: bool,
         since: Timestamp,
     ) -> Option<&'a AbsentMember> {
+        let (loss, field) = (lost.loss, &lost.field);
         let name = field.rsplit('.').next().unwrap_or_default();
         if self.proven.get(field).is_some_and(|at| *at >= since)
             || absences.empty.iter().any(|empty| list_letters(empty).eq(list_letters(name)))
@@ -113,6 +123,7 @@ impl SystemState {
             // A member that was never there may be misspelt, until the mapping has done without it for a while.
             let is_untried = member.counts.absent <= FAMILIAR || member.suspicion.is_some();
             match (loss, can_witness) {
+                _ if one.has_moved(lost) => member.settled_at <= since,
                 _ if one.needs_witness && !can_witness => false,
                 _ if is_explained => is_namesake(one) && (one.unbroken >= KNOWN || can_witness && is_seen()),
                 _ if has_namesake => is_namesake(one),
@@ -169,14 +180,14 @@ impl SystemShapes {
     pub fn judge_clearing(
         &self,
         absences: &Absences,
-        losses: &[(FieldLoss, SmolStr)],
+        losses: &[LostValue],
         record: Option<&EntityId>,
         visit: Visit,
     ) -> Option<HeldDocument> {
         let mut state = self.state.lock();
         let since = visit.held_since.unwrap_or(Timestamp(i64::MAX));
-        losses.iter().find_map(|(loss, field)| {
-            let suspect = state.find_suspect(absences, (*loss, field), record.is_some(), since)?;
+        losses.iter().find_map(|lost @ LostValue { loss, field, .. }| {
+            let suspect = state.find_suspect(absences, lost, record.is_some(), since)?;
             let member = state.get_member(suspect);
             let deviation = suspect.deviation.clone().unwrap_or_else(|| Deviation::Missing {
                 successor: state.guess_successor(member, &suspect.read),
@@ -193,7 +204,7 @@ impl SystemShapes {
             }
             let is_usual =
                 !suspect.has_value() && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN };
-            let is_strict = is_usual || known_reach > Some(Reach::LossesForAWhile);
+            let is_strict = is_usual || suspect.has_moved(lost) || known_reach > Some(Reach::LossesForAWhile);
             let stream = state.streams.get_mut(&suspect.stream)?;
             let cleared = &mut stream.members[suspect.at].run.1;
             *cleared += u32::from(visit.held_since.is_none() && record.is_none());

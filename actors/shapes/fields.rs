@@ -14,6 +14,17 @@ pub enum FieldLoss {
     Replaced,
 }
 
+/// A field that would lose its value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LostValue {
+    /// The way in which it would lose it.
+    pub loss: FieldLoss,
+    /// The field's path.
+    pub field: SmolStr,
+    /// Its value so far.
+    pub old: Value,
+}
+
 /// A field for which other records are to be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WitnessRequest {
@@ -27,7 +38,7 @@ pub struct WitnessRequest {
     pub is_for_value: bool,
 }
 
-fn add_losses(path: &str, old: &Value, new: Option<&Value>, losses: &mut Vec<(FieldLoss, SmolStr)>) {
+fn add_losses(path: &str, old: &Value, new: Option<&Value>, losses: &mut Vec<LostValue>) {
     let loss = match (old, new) {
         _ if old.is_blank() => return,
         (_, None) => FieldLoss::Emptied,
@@ -43,15 +54,15 @@ fn add_losses(path: &str, old: &Value, new: Option<&Value>, losses: &mut Vec<(Fi
         (Value::Bool(old), Some(Value::Bool(new))) if old != new => FieldLoss::Replaced,
         _ => return,
     };
-    losses.push((loss, path.into()));
+    losses.push(LostValue { loss, field: path.into(), old: old.clone() });
 }
 
-/// Returns the paths of the `fields` that would lose their values to `data`, the gravest first. A field that `data` does not mention stays.
-pub fn list_losses(data: &Value, fields: &Value) -> Vec<(FieldLoss, SmolStr)> {
+/// Returns the `fields` that would lose their values to `data`, the gravest first. A field that `data` does not mention stays.
+pub fn list_losses(data: &Value, fields: &Value) -> Vec<LostValue> {
     let mut losses = Vec::new();
     for (name, new) in data.as_map().into_iter().flatten() {
         fields.get(name).into_iter().for_each(|old| add_losses(name, old, Some(new), &mut losses));
     }
-    losses.sort();
+    losses.sort_by_key(|lost| lost.loss);
     losses
 }

@@ -26,7 +26,7 @@ mod system;
 
 pub use answer::{AnswerVerdict, AnsweredRecord};
 pub use clearing::Absences;
-pub use fields::{FieldLoss, WitnessRequest, list_losses};
+pub use fields::{FieldLoss, LostValue, WitnessRequest, list_losses};
 pub use names::Vocabulary;
 pub use passed::ProcessReads;
 pub use report::ShapeChange;

@@ -116,7 +116,7 @@ impl SystemShapes {
                     continue;
                 };
                 let loss =
-                    suspicion.field.as_ref().map(|field| format!(", which would change the field `{field}`"));
+                    suspicion.field.as_ref().map(|field| format!(", which may change the field `{field}`"));
                 let (kind, more) = match &suspicion.deviation {
                     Deviation::Missing { successor: Some(path) } | Deviation::Retired { successor: path } => {
                         ("missing_field", format!("; it is probably `{path}` now"))

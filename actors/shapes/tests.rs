@@ -446,6 +446,19 @@ fn a_member_that_stays_as_null_beside_its_successor_empties_no_field() {
 }
 
 #[test]
+fn a_message_waits_if_a_known_successor_has_the_value_that_it_would_erase() {
+    let both = format!(r#"{USUAL}, "phone_number": "+49 40 1""#);
+    let retired = both.replacen(r#""+49 40 1""#, "null", 1);
+    let mut system = System::new(CUSTOMER).learn(5, &both);
+    assert_eq!(system.sync(&retired, false, None).unwrap(), "`phone` is empty");
+    let (since, mut system) = (Some(system.now), system.restart(CUSTOMER));
+    system.now = system.now.plus(Duration::from_mins(3));
+    assert!(system.sync(&retired, false, since).is_some());
+    let mut system = system.learn(1, &both);
+    assert_eq!(system.sync(&retired, false, since), None, "the system still fills it");
+}
+
+#[test]
 fn a_message_empties_a_field_at_once_beside_a_similar_member_that_was_always_there() {
     let usual = format!(r#"{USUAL}, "phone_country": "DE""#);
     let mut system = System::new(CUSTOMER).learn(5, &usual);
@@ -514,7 +527,7 @@ fn without_a_witness_a_later_message_shows_that_the_member_is_still_sent() {
     let mut system = system.learn(1, USUAL);
     assert_eq!(system.sync(without, false, since), None);
     (0..3).for_each(|_| assert!(system.sync(without, false, None).is_some()));
-    assert_eq!(system.list_due(), ["`phone` is missing, which would change the field `phone`"]);
+    assert_eq!(system.list_due(), ["`phone` is missing, which may change the field `phone`"]);
 }
 
 #[test]

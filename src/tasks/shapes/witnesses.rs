@@ -93,7 +93,7 @@ impl Witnesses {
                 field.strip_prefix(lost).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
             };
             // One unchanged record is proof, except for a part of a text, which may come from a member that it never had.
-            if list_losses(now, &copy).iter().any(|(loss, lost)| *loss <= request.loss && is_it(lost)) {
+            if list_losses(now, &copy).iter().any(|lost| lost.loss <= request.loss && is_it(&lost.field)) {
                 lost += 1;
             } else if request.loss == FieldLoss::Shortened {
                 is_kept = true;
