@@ -117,6 +117,12 @@ pub trait StoredMessages: fmt::Debug + Send + Sync + 'static {
         Ok(None)
     }
 
+    /// Returns the values that a record of master data remembers of the system for which `source` speaks.
+    #[doc(hidden)]
+    async fn recall_copy(&self, _entity: &EntityId, _source: &str) -> Result<Option<Value>, DeliverError> {
+        Ok(None)
+    }
+
     /// Returns the values that a message of `source` would replace in a record of master data; `None` if it would replace none.
     #[doc(hidden)]
     async fn read_copy(&self, _entity: &EntityId, _source: &str) -> Result<Option<Value>, DeliverError> {

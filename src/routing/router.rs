@@ -348,6 +348,10 @@ impl StoredMessages for Router {
         self.load_copy(entity, source, true).await
     }
 
+    async fn recall_copy(&self, entity: &EntityId, source: &str) -> Result<Option<Value>, DeliverError> {
+        self.load_copy(entity, source, false).await
+    }
+
     async fn find_later(
         &self,
         entity: &EntityId,

@@ -12,6 +12,7 @@ class Table:
 
     def __init__(self):
         self.rows, self.log, self.writes, self.bookings, self.alter = {}, [], [], [], keep
+        self.is_listing = True  # False lets a poll find no changes.
 
     def save(self, number, **values):
         """Edits a row as a person would."""
@@ -32,7 +33,7 @@ class Table:
                 page = list(self.rows)[after : after + PAGE]
                 return {"rows": list(map(self.show, page)), "next": after + PAGE if len(page) == PAGE else None}
             case "GET", ["changes"]:
-                page = self.log[after : after + PAGE]
+                page = self.log[after : after + PAGE] if self.is_listing else []
                 return {"rows": list(map(self.show, page)), "next": after + len(page)}
             case "POST", ["rows"]:
                 return {"row": self.show(self.write(request.json))}

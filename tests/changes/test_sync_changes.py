@@ -265,3 +265,19 @@ def test_a_change_back_travels_from_a_system_without_a_time_of_change(firm):
         firm.crm.save("1", name=name)
         firm.wait_for(lambda name=name: firm.erp.rows["1"]["name"] == name, f"the name {name}")
     firm.assert_no_exception_ever()
+
+
+def test_an_edit_that_takes_a_write_back_between_two_polls_travels(firm):
+    file = firm.node.integration / MAPPING
+    file.write_text(file.read_text().replace("row.version", "null"))
+    firm.start(2)
+    firm.crm.save("1", name="Alpha")
+    firm.wait_for(lambda: firm.erp.rows["1"]["name"] == "Alpha", "the first name")
+    firm.wait_for_rest()
+    firm.crm.is_listing = False
+    firm.erp.save("1", name="Beta")
+    firm.wait_for(lambda: firm.crm.rows["1"]["name"] == "Beta", "the write")
+    firm.wait_for_rest()
+    firm.crm.save("1", name="Alpha")
+    firm.crm.is_listing = True
+    firm.wait_for(lambda: firm.erp.rows["1"]["name"] == "Alpha", "the name that was taken back")

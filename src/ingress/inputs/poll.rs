@@ -91,7 +91,8 @@ impl Ingress {
         let ReadPage { mut pieces, next, more } =
             poll.read_page(cursor, result, asked_at, self.clock.now()).map_err(unusable)?;
         if poll.id.is_none() {
-            self.copies.renew_ids(&receiver.source, &mut pieces, self.clock.now());
+            let renewed = Box::pin(self.renew_ids(&receiver.source, &mut pieces)).await;
+            renewed.map_err(|error| PollError::Later(error.to_string()))?;
         }
         let class = ServiceClass {
             latency: receiver.source.class.latency.max(Latency::Minutes),
