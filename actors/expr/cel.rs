@@ -28,7 +28,7 @@ mod nesting;
 mod node;
 mod operators;
 mod pattern;
-pub(crate) mod sources;
+mod sources;
 mod syntax;
 mod time;
 mod types;

@@ -13,7 +13,6 @@ use syncline_model::definitions::DataType;
 use syncline_model::value::{Entries, SmolStr, Value};
 
 use crate::Expr;
-pub use crate::cel::sources::list_words;
 
 /// The name of the member that stands for all items of a list.
 pub const ITEMS: &str = "*";
@@ -328,6 +327,11 @@ impl ReadLog {
             value.near = { literals }.find(is_near).map(SmolStr::from);
         }
     }
+}
+
+/// Splits a text into names.
+pub fn list_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
 }
 
 /// Returns the letters and digits of a name in lower case, so that `taxId` equals `tax_id`.

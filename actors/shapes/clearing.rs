@@ -13,7 +13,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::fields::{FieldLoss, LostValue, WitnessRequest};
-use crate::member::{Deviation, FAMILIAR, Finding, KNOWN, MemberShape, PATIENCE, Reach};
+use crate::member::{Deviation, FAMILIAR, HoldReach, KNOWN, MemberShape, PATIENCE, ShapeFinding};
 use crate::names::is_similar;
 use crate::stream::{StreamShape, Visit};
 use crate::system::{HeldDocument, SystemShapes, SystemState};
@@ -163,7 +163,7 @@ impl SystemShapes {
             let mut state = self.state.lock();
             state.borrow_shapes(document, self);
             let stream = state.find_stream(&document.stream)?;
-            let places = stream.locate(document, self);
+            let places = stream.locate(document, self.names());
             for (index, (read, at)) in document.members.iter().zip(places).enumerate() {
                 let watched = at.filter(|at| !stream.members[*at].is_free && !stream.members[*at].is_waived);
                 let absent = watched.and_then(|at| stream.find_absent(document, read, at));
@@ -204,7 +204,8 @@ impl SystemShapes {
             }
             let is_usual =
                 !suspect.has_value() && suspect.unbroken >= if record.is_some() { FAMILIAR } else { KNOWN };
-            let is_strict = is_usual || suspect.has_moved(lost) || known_reach > Some(Reach::LossesForAWhile);
+            let is_strict =
+                is_usual || suspect.has_moved(lost) || known_reach > Some(HoldReach::LossesForAWhile);
             let stream = state.streams.get_mut(&suspect.stream)?;
             let cleared = &mut stream.members[suspect.at].run.1;
             *cleared += u32::from(visit.held_since.is_none() && record.is_none());
@@ -212,9 +213,15 @@ impl SystemShapes {
             if record.is_none() && !is_strict && !is_firm && visit.now.since(since) >= PATIENCE {
                 return None;
             }
-            let reach = if is_strict { Reach::Losses } else { Reach::LossesForAWhile };
-            let is_new = visit.held_since.is_none() && known_reach != Some(Reach::All);
-            stream.suspect(suspect.at, Finding { deviation, reach, is_firm }, &suspect.read, is_new, visit);
+            let reach = if is_strict { HoldReach::Losses } else { HoldReach::LossesForAWhile };
+            let is_new = visit.held_since.is_none() && known_reach != Some(HoldReach::All);
+            stream.suspect(
+                suspect.at,
+                ShapeFinding { deviation, reach, is_firm },
+                &suspect.read,
+                is_new,
+                visit,
+            );
             if !is_settled {
                 stream.members[suspect.at].suspicion.as_mut()?.field = Some(field.clone());
             }
@@ -251,9 +258,11 @@ impl SystemShapes {
             };
             match has_field {
                 Some(false) => suspicion.is_firm = true,
-                None if suspicion.reach > Reach::LossesForAWhile || suspicion.is_firm => is_proven = false,
+                None if suspicion.reach > HoldReach::LossesForAWhile || suspicion.is_firm => {
+                    is_proven = false
+                }
                 // A vendor may send the old form for some records, and the new one for others.
-                _ if suspicion.reach == Reach::All && suspicion.is_firm => is_proven = false,
+                _ if suspicion.reach == HoldReach::All && suspicion.is_firm => is_proven = false,
                 _ => {
                     member.tolerate(asked_at);
                     state.has_released = true;

@@ -27,7 +27,7 @@ mod system;
 pub use answer::{AnswerVerdict, AnsweredRecord};
 pub use clearing::Absences;
 pub use fields::{FieldLoss, LostValue, WitnessRequest, list_losses};
-pub use names::Vocabulary;
+pub use names::FileWords;
 pub use passed::ProcessReads;
 pub use report::ShapeChange;
 pub use stream::{MappingStage, Visit};

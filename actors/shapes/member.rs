@@ -64,7 +64,7 @@ impl Deviation {
 
 /// The documents that are held for a deviation, from the fewest to the most.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Reach {
+pub(crate) enum HoldReach {
     /// Those by which a field of master data would lose its value, each for at most [`PATIENCE`].
     LossesForAWhile,
     /// The same, until the suspicion ends.
@@ -75,16 +75,16 @@ pub(crate) enum Reach {
 
 /// A deviation in one document.
 #[derive(Debug)]
-pub(crate) struct Finding {
+pub(crate) struct ShapeFinding {
     pub(crate) deviation: Deviation,
-    pub(crate) reach: Reach,
+    pub(crate) reach: HoldReach,
     /// True if it cannot be chance.
     pub(crate) is_firm: bool,
 }
 
-impl Finding {
+impl ShapeFinding {
     pub(crate) fn new(deviation: Deviation, is_firm: bool) -> Self {
-        Self { deviation, reach: Reach::All, is_firm }
+        Self { deviation, reach: HoldReach::All, is_firm }
     }
 }
 
@@ -92,7 +92,7 @@ impl Finding {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Suspicion {
     pub(crate) deviation: Deviation,
-    pub(crate) reach: Reach,
+    pub(crate) reach: HoldReach,
     /// The field of master data that would lose its value.
     pub(crate) field: Option<SmolStr>,
     /// The time since which the oldest document is held.
@@ -110,19 +110,19 @@ pub(crate) struct Suspicion {
 }
 
 impl Suspicion {
-    pub(crate) fn new(Finding { deviation, reach, is_firm }: Finding, since: Timestamp) -> Self {
+    pub(crate) fn new(ShapeFinding { deviation, reach, is_firm }: ShapeFinding, since: Timestamp) -> Self {
         let (field, readers, documents, held_at, tried_at) = Default::default();
         Self { deviation, reach, field, since, is_firm, readers, documents, held_at, tried_at }
     }
 
     /// Returns true if it holds every document that lacks the member.
     pub(crate) fn holds_all_absences(&self) -> bool {
-        self.reach == Reach::All && matches!(self.deviation, Deviation::Missing { .. })
+        self.reach == HoldReach::All && matches!(self.deviation, Deviation::Missing { .. })
     }
 
     /// Returns true if a person is to be told.
     pub(crate) fn is_due(&self, now: Timestamp) -> bool {
-        self.is_firm || (self.reach > Reach::LossesForAWhile && now.since(self.since) >= PATIENCE)
+        self.is_firm || (self.reach > HoldReach::LossesForAWhile && now.since(self.since) >= PATIENCE)
     }
 }
 
@@ -183,7 +183,7 @@ pub(crate) fn hash_value(text: &str) -> u16 {
 
 impl MemberShape {
     /// Returns how a read differs from the shape.
-    pub(crate) fn find_deviation(&self, read: &MemberRead, siblings: &Siblings<'_>) -> Option<Finding> {
+    pub(crate) fn find_deviation(&self, read: &MemberRead, siblings: &Siblings<'_>) -> Option<ShapeFinding> {
         match &read.lacking {
             _ if self.is_free || self.counts.present == 0 => None,
             Some(map) if read.present == 0 => self.find_absence(map, siblings),
@@ -191,7 +191,7 @@ impl MemberShape {
         }
     }
 
-    fn find_absence(&self, map: &Entries, siblings: &Siblings<'_>) -> Option<Finding> {
+    fn find_absence(&self, map: &Entries, siblings: &Siblings<'_>) -> Option<ShapeFinding> {
         let MemberCounts { present, absent, values, longest_run, .. } = self.counts;
         let is_new = |name: &str| siblings.names.is_some_and(|names| !names.has(name));
         let new: Vec<_> = map.iter().filter(|(name, _)| is_new(name)).collect();
@@ -199,7 +199,7 @@ impl MemberShape {
         if new.iter().any(|(name, _)| (siblings.is_read)(name)) {
             return None;
         }
-        let missing = |successor, is_firm| Some(Finding::new(Deviation::Missing { successor }, is_firm));
+        let missing = |successor, is_firm| Some(ShapeFinding::new(Deviation::Missing { successor }, is_firm));
         let fits = |value: &Value| self.find_unknown_kinds(ValueKinds::of(value)) == ValueKinds::default();
         let new = new.iter().filter(|(name, _)| is_token(name));
         let is_renamed = |name: &str, value| is_similar(&self.name, name) && fits(value);
@@ -244,17 +244,17 @@ impl MemberShape {
 
     /// Returns the way in which a read differs that may explain why its call has failed. That takes fewer values than otherwise, and only
     /// one for a new kind, or for an absent member that the failure `is_naming`.
-    pub(crate) fn find_cause(&self, read: &MemberRead, is_naming: bool) -> Option<Finding> {
+    pub(crate) fn find_cause(&self, read: &MemberRead, is_naming: bool) -> Option<ShapeFinding> {
         let MemberCounts { present, values, .. } = self.counts;
         let is_usual = present > 0 && self.is_unbroken() && (values >= FAMILIAR || is_naming);
         match read.is_absent() {
             _ if self.is_free => None,
-            true => is_usual.then(|| Finding::new(Deviation::Missing { successor: None }, false)),
+            true => is_usual.then(|| ShapeFinding::new(Deviation::Missing { successor: None }, false)),
             false => self.find_new_kind(read, 1),
         }
     }
 
-    fn find_new_kind(&self, read: &MemberRead, typed_min: u32) -> Option<Finding> {
+    fn find_new_kind(&self, read: &MemberRead, typed_min: u32) -> Option<ShapeFinding> {
         let (kinds, new) = (read.kinds, self.find_unknown_kinds(read.kinds));
         // A list that has both kinds shows by itself that the member varies.
         if self.counts.typed < typed_min
@@ -266,7 +266,7 @@ impl MemberShape {
         // `"12.50"` and `1250` can both be read as money. `12.50` is no such danger, and some systems echo the type that they were given.
         let is_amount = self.kinds.and(new).without(ValueKinds::EMPTY)
             == ValueKinds::NUMBER.and(ValueKinds::NUMERIC_TEXT);
-        Some(Finding::new(Deviation::Retyped { kinds: new }, is_amount && !read.has_decimals))
+        Some(ShapeFinding::new(Deviation::Retyped { kinds: new }, is_amount && !read.has_decimals))
     }
 
     /// Returns the values that the mapping does not name, if they are new where only named values, or only a few, were known.
@@ -296,7 +296,7 @@ impl MemberShape {
         self.counts.values >= FAMILIAR && self.values.len() <= VALUES_MAX && self.counts.named > 0
     }
 
-    fn find_new_value(&self, read: &MemberRead) -> Option<Finding> {
+    fn find_new_value(&self, read: &MemberRead) -> Option<ShapeFinding> {
         let MemberCounts { present, named, .. } = self.counts;
         let is_known = |text: &str| self.values.contains(&hash_value(text));
         let new = read.values.iter().filter(|one| !one.is_named && !is_known(&one.text));
@@ -305,13 +305,13 @@ impl MemberShape {
         // Where the mapping treats most values alike, one more of them is nothing new.
         let is_unusual = self.is_choice() && named >= USUAL.max(present / 2);
         let is_firm = is_respelt && self.values.len() <= VALUES_MAX;
-        (is_firm || is_unusual).then(|| Finding::new(Deviation::of_value(&value.text), is_firm))
+        (is_firm || is_unusual).then(|| ShapeFinding::new(Deviation::of_value(&value.text), is_firm))
     }
 
     /// Returns the number of different documents in a row after which a deviation is no chance; `None` for one that often comes in runs.
-    pub(crate) fn count_for_firm(&self, finding: &Finding) -> Option<u32> {
+    pub(crate) fn count_for_firm(&self, finding: &ShapeFinding) -> Option<u32> {
         match finding.deviation {
-            _ if finding.reach < Reach::All => None,
+            _ if finding.reach < HoldReach::All => None,
             Deviation::Missing { .. } if self.counts.absent > 0 => None,
             Deviation::NewValue { .. } => None,
             _ => Some(if self.counts.present >= USUAL { 3 } else { 6 }),

@@ -43,12 +43,12 @@ pub(crate) fn is_definition(path: &str) -> bool {
 
 /// The words of an integration's files. A computed name is watched only if it is made of them, since any other comes from a sender.
 #[derive(Debug, Default)]
-pub struct Vocabulary {
+pub struct FileWords {
     files: Arc<BTreeMap<String, String>>,
     words: OnceLock<BTreeSet<SmolStr>>,
 }
 
-impl Vocabulary {
+impl FileWords {
     /// Takes the texts of the files, by their paths.
     pub fn new(files: Arc<BTreeMap<String, String>>) -> Arc<Self> {
         Arc::new(Self { files, words: OnceLock::new() })

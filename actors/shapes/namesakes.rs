@@ -38,7 +38,7 @@ impl SystemState {
     /// Gives the members of a sync's reading what its listing or its writes have learnt of them. A reading is rare, and must not be the last to know.
     pub(crate) fn borrow_shapes(&mut self, document: &DocumentReads, shapes: &SystemShapes) -> Option<()> {
         let others = shapes.passed.get()?.record_operations.get(find_operation(&document.stream))?;
-        let places = self.find_stream(&document.stream)?.locate(document, shapes);
+        let places = self.find_stream(&document.stream)?.locate(document, shapes.names());
         for at in places.into_iter().flatten().skip(1) {
             let members = &self.streams[&document.stream].members;
             let (own, around) = (&members[at], &members[members[at].parent].name);
@@ -72,7 +72,7 @@ impl SystemState {
         if !self.has_held {
             return None;
         }
-        let places = self.find_stream(&document.stream)?.locate(document, shapes);
+        let places = self.find_stream(&document.stream)?.locate(document, shapes.names());
         let members = &self.streams[&document.stream].members;
         let absent = document.members.iter().zip(places).filter(|(read, _)| read.is_absent());
         let newly_absent = absent.filter_map(|(_, at)| Some(&members[at?])).filter(|member| {

@@ -7,7 +7,7 @@ use syncline_expr::Expr;
 use syncline_expr::trace::{note_path, note_reader};
 use syncline_model::value::Value;
 
-use crate::names::Vocabulary;
+use crate::names::FileWords;
 
 /// The paths that processes read, by process and by message or effect.
 #[derive(Debug, Default)]
@@ -18,7 +18,7 @@ pub struct ProcessReads {
     /// For each operation that reads one record of a sync, the others whose results have such records.
     pub record_operations: BTreeMap<String, BTreeSet<String>>,
     /// The words of the integration's files.
-    pub vocabulary: Arc<Vocabulary>,
+    pub vocabulary: Arc<FileWords>,
 }
 
 #[derive(Debug)]

@@ -9,7 +9,7 @@ use syncline_expr::trace::ValueKinds;
 use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
-use crate::member::{Deviation, Finding, MemberCounts, MemberShape, Reach, Suspicion};
+use crate::member::{Deviation, HoldReach, MemberCounts, MemberShape, ShapeFinding, Suspicion};
 use crate::names::NameFilter;
 use crate::system::SystemShapes;
 
@@ -43,7 +43,7 @@ impl Suspicion {
             ("number", Value::Int(number)),
             ("text", detail),
             ("field", text(&self.field)),
-            ("holds_all", Value::Bool(self.reach == Reach::All)),
+            ("holds_all", Value::Bool(self.reach == HoldReach::All)),
             ("since", Value::Int(self.since.0)),
             ("is_firm", Value::Bool(self.is_firm)),
             ("readers", Value::list(self.readers.iter().map(|text| Value::from(text.as_str())))),
@@ -59,8 +59,8 @@ impl Suspicion {
             "new_value" => Deviation::NewValue { hash: read_int(number), shown: text },
             _ => return None,
         };
-        let reach = if value.get("holds_all")?.as_bool()? { Reach::All } else { Reach::Losses };
-        let finding = Finding { deviation, reach, is_firm: value.get("is_firm")?.as_bool()? };
+        let reach = if value.get("holds_all")?.as_bool()? { HoldReach::All } else { HoldReach::Losses };
+        let finding = ShapeFinding { deviation, reach, is_firm: value.get("is_firm")?.as_bool()? };
         Some(Self {
             field: read_text(value, "field"),
             readers: read_list(value, "readers").iter().map(Value::to_plain_text).collect(),

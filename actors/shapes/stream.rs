@@ -5,9 +5,10 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
 use crate::free::FreeMembers;
-use crate::member::{Deviation, Finding, MemberShape, Reach, Siblings, Suspicion, TYPED, USUAL, hash_value};
-use crate::names::is_token;
-use crate::system::SystemShapes;
+use crate::member::{
+    Deviation, HoldReach, MemberShape, ShapeFinding, Siblings, Suspicion, TYPED, USUAL, hash_value,
+};
+use crate::names::{FileWords, is_token};
 
 /// Maximum number of members of a stream. Their names come from the integration's files, so only those can reach it.
 const MEMBERS_MAX: usize = 1024;
@@ -43,6 +44,13 @@ pub enum MappingStage {
     Complete,
     /// It has failed.
     Failed,
+}
+
+/// The parts of an integration's files that say which members are watched.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct WatchedNames<'s> {
+    pub(crate) free: &'s FreeMembers,
+    pub(crate) words: Option<&'s FileWords>,
 }
 
 #[derive(Debug)]
@@ -99,15 +107,14 @@ impl StreamShape {
     }
 
     /// Returns the index of each member that was read.
-    pub(crate) fn locate(&mut self, document: &DocumentReads, shapes: &SystemShapes) -> Vec<Option<usize>> {
+    pub(crate) fn locate(&mut self, document: &DocumentReads, names: WatchedNames<'_>) -> Vec<Option<usize>> {
         let mut places: Vec<Option<usize>> = Vec::with_capacity(document.members.len());
         places.push(Some(0));
         for read in &document.members[1..] {
             let known = self.places.get(&read.path_hash).copied();
-            let is_ours =
-                || !read.is_computed || shapes.passed.get().is_some_and(|all| all.vocabulary.has(&read.name));
+            let is_ours = || !read.is_computed || names.words.is_some_and(|words| words.has(&read.name));
             let parent = || places[read.parent].filter(|_| is_ours());
-            places.push(known.or_else(|| self.find_or_add(parent()?, &read.name, &shapes.free)));
+            places.push(known.or_else(|| self.find_or_add(parent()?, &read.name, names.free)));
         }
         places
     }
@@ -117,9 +124,9 @@ impl StreamShape {
         &mut self,
         document: &mut DocumentReads,
         visit: Visit,
-        shapes: &SystemShapes,
+        names: WatchedNames<'_>,
     ) -> StreamVerdict {
-        let places = self.locate(document, shapes);
+        let places = self.locate(document, names);
         let fingerprint = document.fingerprint ^ visit.subject;
         let slot = usize::try_from(fingerprint % RECENT as u64).unwrap_or_default();
         // Some answers are always the same, and their types are learnt all the same.
@@ -169,7 +176,7 @@ impl StreamShape {
         for member in &mut self.members {
             let is_mended = |one: &mut Box<Suspicion>| {
                 one.held_at.is_none()
-                    && one.reach == Reach::All
+                    && one.reach == HoldReach::All
                     && !matches!(one.deviation, Deviation::Retyped { .. })
             };
             if member.suspicion.take_if(is_mended).is_some() {
@@ -182,7 +189,7 @@ impl StreamShape {
     pub(crate) fn suspect(
         &mut self,
         at: usize,
-        finding: Finding,
+        finding: ShapeFinding,
         read: &MemberRead,
         is_new: bool,
         visit: Visit,
@@ -240,7 +247,7 @@ impl StreamShape {
         let member = &mut self.members[at];
         let Some(suspicion) = member.suspicion.as_deref_mut() else { return false };
         let (is_as_before, successor) = match &suspicion.deviation {
-            Deviation::Missing { successor } if suspicion.reach == Reach::All => {
+            Deviation::Missing { successor } if suspicion.reach == HoldReach::All => {
                 (read.present > 0, successor.clone())
             }
             Deviation::Missing { .. } => {

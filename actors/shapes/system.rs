@@ -14,7 +14,7 @@ use syncline_model::value::{SmolStr, Value};
 use crate::fields::WitnessRequest;
 use crate::free::FreeMembers;
 use crate::passed::ProcessReads;
-use crate::stream::{MappingStage, StreamShape, Visit};
+use crate::stream::{MappingStage, StreamShape, Visit, WatchedNames};
 
 /// Maximum number of streams of a system. Their names come from the integration's files.
 const STREAMS_MAX: usize = 2048;
@@ -100,6 +100,10 @@ impl SystemShapes {
         self.door
     }
 
+    pub(crate) fn names(&self) -> WatchedNames<'_> {
+        WatchedNames { free: &self.free, words: self.passed.get().map(|passed| &*passed.vocabulary) }
+    }
+
     /// Begins to watch, unless the file says that all members may change.
     pub fn activate(&self, passed: ProcessReads) {
         if !self.free.is_all {
@@ -131,7 +135,7 @@ impl SystemShapes {
                 return Some(HeldDocument { label });
             }
             let Some(stream) = state.find_stream(&document.stream) else { continue };
-            let verdict = stream.judge(document, visit, self);
+            let verdict = stream.judge(document, visit, self.names());
             held = held.or_else(|| Some(HeldDocument { label: stream.write_label(verdict.held_for?)? }));
             state.has_released |= verdict.has_released;
             state.has_held |= held.is_some();
@@ -144,7 +148,7 @@ impl SystemShapes {
         let mut state = self.state.lock();
         log.documents.iter().rev().filter(|document| !document.is_error).find_map(|document| {
             let stream = state.find_stream(&document.stream)?;
-            let mut reads = document.members.iter().zip(stream.locate(document, self)).skip(1);
+            let mut reads = document.members.iter().zip(stream.locate(document, self.names())).skip(1);
             let (read, at, finding) = reads.find_map(|(read, at)| {
                 let is_naming = list_words(problem).any(|word| word == read.name);
                 Some((read, at?, stream.members[at?].find_cause(read, is_naming)?))

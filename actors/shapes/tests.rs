@@ -43,7 +43,7 @@ impl System {
         passed.has_master_data = true;
         passed.record_operations.insert("get".to_owned(), ["list".to_owned()].into());
         let files = [("system.yaml", mapping), ("caller.yaml", "with: {kind: \"'Customer'\"}")];
-        passed.vocabulary = Vocabulary::new(
+        passed.vocabulary = FileWords::new(
             BTreeMap::from(files.map(|(path, text)| (path.to_owned(), text.to_owned()))).into(),
         );
         shapes.activate(passed);

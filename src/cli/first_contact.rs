@@ -9,7 +9,7 @@ use syncline_connector::trial::TrialSession;
 use syncline_ingress::source::SourceDef;
 use syncline_integration::Integration;
 use syncline_integration::dry_run::{
-    DescriptionReport, DocumentEnd, DocumentPlan, DryRun, RECORDING_HEAD, ReferenceLookup, UnreadMember,
+    DescriptionReport, DocumentEnd, DocumentPlan, DryRun, ReferenceLookup, SAMPLE_HEAD, UnreadMember,
     backdate,
 };
 
@@ -48,7 +48,7 @@ pub(super) struct SourceFindings {
     needing_history: usize,
     resting: usize,
     unread: Option<Vec<UnreadMember>>,
-    recording: Option<RecordingFile>,
+    sample: Option<SampleFile>,
 }
 
 /// The documents that would stop for one cause.
@@ -66,7 +66,7 @@ struct StoppedDocument {
 }
 
 #[derive(Debug, Serialize)]
-struct RecordingFile {
+struct SampleFile {
     file: String,
     documents: usize,
     differing: Vec<String>,
@@ -93,7 +93,7 @@ pub(super) fn explain_unlisted(source: &SourceDef) -> &'static str {
     }
 }
 
-/// Reads and plans the recent documents of a connector's sources. With `save_in`, writes their recordings into that integration.
+/// Reads and plans the recent documents of a connector's sources. With `save_in`, writes their samples into that integration.
 pub(super) async fn run(
     integration: &Integration,
     session: TrialSession<'_, ReferenceLookup>,
@@ -127,7 +127,7 @@ pub(super) async fn run(
             documents,
             is_cut: recent.is_cut,
             unread: recent.unread,
-            recording: folder.map(|folder| save(&run, source, &plans, folder)).transpose()?,
+            sample: folder.map(|folder| save(&run, source, &plans, folder)).transpose()?,
             ..SourceFindings::default()
         };
         for plan in plans {
@@ -175,26 +175,26 @@ impl SourceFindings {
     }
 }
 
-/// Writes a source's recording. It replaces an earlier one, and no other file.
+/// Writes a source's sample. It replaces an earlier one, and no other file.
 fn save(
     run: &DryRun<'_>,
     source: &SourceDef,
     plans: &[DocumentPlan],
     folder: &Path,
-) -> Result<RecordingFile, CliError> {
+) -> Result<SampleFile, CliError> {
     let folder = folder.join("sources");
-    let path = folder.join(format!("{}.recording.test.yaml", source.name));
+    let path = folder.join(format!("{}.sample.test.yaml", source.name));
     let refuse =
         |why: &dyn std::fmt::Display| CliError::input(format!("cannot write {}: {why}", path.display()));
-    if std::fs::read(&path).is_ok_and(|old| !old.starts_with(RECORDING_HEAD.as_bytes())) {
-        return Err(refuse(&"it exists, and is no recording").fix("rename that file"));
+    if std::fs::read(&path).is_ok_and(|old| !old.starts_with(SAMPLE_HEAD.as_bytes())) {
+        return Err(refuse(&"it exists, and is no sample").fix("rename that file"));
     }
-    let saved = run.record(source, plans).map_err(|why| {
+    let saved = run.write_sample(source, plans).map_err(|why| {
         refuse(&format!("it would not replay: {why}")).fix("leave out --save to see the findings")
     })?;
     std::fs::create_dir_all(folder)
         .and_then(|()| std::fs::write(&path, saved.text))
         .map_err(|error| refuse(&error))?;
     let file = path.display().to_string();
-    Ok(RecordingFile { file, documents: saved.count, differing: saved.differing, left_out: saved.left_out })
+    Ok(SampleFile { file, documents: saved.count, differing: saved.differing, left_out: saved.left_out })
 }

@@ -1,7 +1,7 @@
 //! A node without a store, whose connectors only read. It polls a source, and runs the real mappings, processes and steps on what it
 //! finds, up to the first write of each record. It prints nothing.
 //!
-//! `connectors check`, the preview of a go-live and the replay of a recording all use it. Every request leaves through
+//! `connectors check`, the preview of a go-live and the replay of a sample all use it. Every request leaves through
 //! `DryRun::exchange`, which is never reached by an operation that may write.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -24,14 +24,14 @@ mod description;
 mod documents;
 mod graphql;
 mod plan;
-pub(crate) mod recording;
 mod requests;
+pub(crate) mod sample;
 mod unread;
 
-pub use description::{DESCRIBE_OBJECT, DescriptionReport, FieldMismatch};
+pub use description::{DESCRIBE_OBJECT, DescriptionReport, FieldMisuse};
 pub use documents::{DOCUMENTS_MAX, RecentDocuments};
 pub use plan::{DocumentEnd, DocumentPlan, DocumentStop, FollowedMessages};
-pub use recording::{RECORDING_HEAD, SavedRecording};
+pub use sample::{SAMPLE, SAMPLE_HEAD, SavedSample};
 pub use unread::UnreadMember;
 
 /// The year to which [`backdate`] moves the go-live. It is a leap year, so every day exists in it.
@@ -49,9 +49,9 @@ pub struct DryRun<'a, L = ReferenceLookup> {
     now: Timestamp,
     /// `None` in a replay, which takes its answers from `script`.
     session: Option<TrialSession<'a, L>>,
-    script: VecDeque<RecordedAnswer>,
+    script: VecDeque<SampledAnswer>,
     /// The answers since the current document began.
-    answers: Vec<RecordedAnswer>,
+    answers: Vec<SampledAnswer>,
     /// The answers so far by their request, since documents ask for the same taxes and products.
     known: BTreeMap<String, Result<Value, String>>,
     /// The connectors that gave no answer, with the reason. They are not asked again.
@@ -62,7 +62,7 @@ pub struct DryRun<'a, L = ReferenceLookup> {
 
 /// The answer to one request.
 #[derive(Debug, Clone)]
-struct RecordedAnswer {
+struct SampledAnswer {
     /// `connector.operation`.
     call: String,
     /// The result, or the reason why it was refused.
@@ -194,7 +194,7 @@ impl<'a, L: Fn(&str) -> Option<String>> DryRun<'a, L> {
         let request = format!("{name} {}", call.input.to_json());
         let result = match (&self.session, self.known.get(&request)) {
             (None, _) => {
-                let missing = || CallStop::Unreachable(format!("the recording has no answer to `{name}`"));
+                let missing = || CallStop::Unreachable(format!("the sample has no answer to `{name}`"));
                 self.script.pop_front_if(|next| next.call == name).ok_or_else(missing)?.result
             }
             (_, Some(known)) => known.clone(),
@@ -203,7 +203,7 @@ impl<'a, L: Fn(&str) -> Option<String>> DryRun<'a, L> {
                 self.known.entry(request).or_insert(result).clone()
             }
         };
-        self.answers.push(RecordedAnswer { call: name, result: result.clone() });
+        self.answers.push(SampledAnswer { call: name, result: result.clone() });
         Ok(result)
     }
 

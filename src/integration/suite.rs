@@ -8,7 +8,7 @@ use syncline_actors::process::{Catalog, Process};
 use syncline_actors::rights;
 
 use crate::Integration;
-use crate::dry_run::recording;
+use crate::dry_run::sample;
 use crate::files::{COMPANY, is_in_package};
 use crate::packages::expand_defaults;
 
@@ -165,8 +165,8 @@ pub fn check_files(texts: &BTreeMap<String, String>, integration: Option<&Integr
             continue;
         }
         if is_in(file, "sources") {
-            if recording::is_recording(&node) {
-                recording::check_cases(&node, &reader, integration);
+            if node.get("saved_at").is_some() {
+                sample::check_cases(&node, &reader, integration);
             } else if files::is_about_files(&node) {
                 files::check(&Item::root(&node, &reader), |source| integration.sources.contains_key(source));
             } else {
@@ -210,8 +210,8 @@ fn run_file(file: &str, text: &str, integration: &Integration) -> Option<TestFil
         return Some(TestFileResult { file: file.to_owned(), results, unseen: Coverage::default() });
     }
     if is_in(file, "sources") {
-        let results = if recording::is_recording(&node) {
-            recording::run_cases(&node, integration)
+        let results = if node.get("saved_at").is_some() {
+            sample::run_cases(&node, integration)
         } else if files::is_about_files(&node) {
             files::run(&Item::root(&node, &reader), integration)
         } else {

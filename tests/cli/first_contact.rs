@@ -218,10 +218,10 @@ fn the_report_fits_a_terminal_and_names_what_it_could_not_read_or_write() {
 }
 
 #[test]
-fn a_recording_has_no_personal_data_and_replays_to_the_same_result_without_the_system() {
+fn a_sample_has_no_personal_data_and_replays_to_the_same_result_without_the_system() {
     let desk = ClaimDesk::start();
     let found = desk.run("connectors check desk --save --json").assert_exit_code(0).json();
-    let saved = &found["sources"][0]["recording"];
+    let saved = &found["sources"][0]["sample"];
     assert_eq!((&saved["documents"], &saved["differing"]), (&json!(100), &json!([])), "{saved}");
     let text = fs::read_to_string(desk.home.path().join(saved["file"].as_str().unwrap())).unwrap();
     for private in PRIVATE.iter().flat_map(|whole| [*whole, whole.trim_start_matches("sk_live_")]) {
@@ -236,11 +236,11 @@ fn a_recording_has_no_personal_data_and_replays_to_the_same_result_without_the_s
 }
 
 #[test]
-fn a_recording_replaces_no_other_file() {
+fn a_sample_replaces_no_other_file() {
     let desk = ClaimDesk::start();
     for _ in 0..2 {
         desk.run("connectors check desk --save").assert_exit_code(0);
     }
-    desk.write("sources/claims.recording.test.yaml", "source: claims\ncases: []\n");
-    assert!(desk.run("connectors check desk --save").assert_exit_code(2).err.contains("is no recording"));
+    desk.write("sources/claims.sample.test.yaml", "source: claims\ncases: []\n");
+    assert!(desk.run("connectors check desk --save").assert_exit_code(2).err.contains("is no sample"));
 }

@@ -5,11 +5,7 @@ use std::collections::BTreeSet;
 use syncline_model::definitions::FunctionBody;
 
 use super::Expr;
-
-/// Splits a text into names.
-pub fn list_words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
-}
+use crate::trace::list_words;
 
 fn add_texts(body: &FunctionBody, texts: &mut Vec<String>) {
     match body {

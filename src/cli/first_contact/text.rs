@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use syncline_integration::Integration;
 use syncline_integration::dry_run::{DescriptionReport, UnreadMember};
 
-use super::{ContactReport, RecordingFile, SourceFindings, StopGroup};
+use super::{ContactReport, SampleFile, SourceFindings, StopGroup};
 use crate::cli::lint::plural;
 use crate::cli::output::{Printer, wrap};
 use crate::cli::paint::Style;
@@ -61,7 +61,7 @@ fn render_source(found: &SourceFindings, out: Printer) -> Vec<String> {
         }
         _ => {}
     }
-    parts.extend(found.recording.as_ref().map(render_recording));
+    parts.extend(found.sample.as_ref().map(render_sample));
     parts
 }
 
@@ -99,7 +99,7 @@ fn render_unread(unread: &[UnreadMember]) -> String {
     std::iter::once(title).chain(places.into_iter().map(render)).collect()
 }
 
-fn render_recording(saved: &RecordingFile) -> String {
+fn render_sample(saved: &SampleFile) -> String {
     let mut lines = vec![format!("Saved {} in {}", plural(saved.documents, "document"), saved.file)];
     lines.push("Personal data in it is made up. Read it before you send or commit it.".to_owned());
     if saved.left_out > 0 {

@@ -10,6 +10,7 @@ use syncline_connector::contract::keys as connector;
 use syncline_expr::keys as expr;
 use syncline_formats::edi::guide_keys as guide;
 use syncline_ingress::keys as source;
+use syncline_integration::dry_run::SAMPLE;
 use syncline_integration::packages::keys as package;
 use syncline_integration::stream_keys as stream;
 use syncline_model::definitions::keys as definitions;
@@ -95,7 +96,7 @@ static CHAPTERS: &[&[&KeyTable]] = &[
         &definitions::FUNCTIONS,
         &definitions::EXPRESSIONS,
     ],
-    &[&cases::TEST_FILE, &test::SOURCE_TESTS, &test::CONNECTOR_TESTS],
+    &[&cases::TEST_FILE, &test::SOURCE_TESTS, &SAMPLE, &test::CONNECTOR_TESTS],
     &[&migration::keys::MIGRATION],
     &[&slo::OBJECTIVE],
     &[&people::keys::PEOPLE],

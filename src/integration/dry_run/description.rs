@@ -30,14 +30,14 @@ pub struct DescriptionReport {
     /// The number of their fields that were compared.
     pub fields: usize,
     /// The uses that do not fit.
-    pub mismatches: Vec<FieldMismatch>,
+    pub mismatches: Vec<FieldMisuse>,
     /// The objects and requests that could not be compared, by the reason.
     pub not_compared: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// A use of a field that the system's description does not allow.
 #[derive(Debug, Serialize)]
-pub struct FieldMismatch {
+pub struct FieldMisuse {
     /// The kind of object.
     pub object: String,
     /// The field.
@@ -165,7 +165,7 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
             }
         }
         let to_mismatch =
-            |((object, field, problem), operations)| FieldMismatch { object, field, problem, operations };
+            |((object, field, problem), operations)| FieldMisuse { object, field, problem, operations };
         report.mismatches = comparison.problems.into_iter().map(to_mismatch).collect();
         (report.objects, report.fields) = (objects.values().flatten().count(), comparison.compared.len());
         report

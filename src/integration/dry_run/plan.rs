@@ -19,7 +19,7 @@ use syncline_model::id::{EntityId, Epoch};
 use syncline_model::record::Record;
 use syncline_model::value::Value;
 
-use super::{CallStop, DryRun, RecordedAnswer};
+use super::{CallStop, DryRun, SampledAnswer};
 use crate::packages::AdviceSubject;
 
 /// Maximum number of messages that follow from one document. More means that its processes run in a circle.
@@ -36,7 +36,7 @@ pub struct DocumentPlan {
     /// The end of its dry run.
     pub end: DocumentEnd,
     pub(super) item: PolledItem,
-    pub(super) answers: Vec<RecordedAnswer>,
+    pub(super) answers: Vec<SampledAnswer>,
 }
 
 /// The end of a document's dry run.

@@ -1,6 +1,6 @@
 //! Writes planned documents as a test file, and replays such a file.
 //!
-//! A recording has the documents and the results of the reads that planned them, never a request, a header or a setting. A vendor's
+//! A sample has the documents and the results of the reads that planned them, never a request, a header or a setting. A vendor's
 //! document can have personal data under any name, so three rules apply: members that no mapping uses are left out, personal values are
 //! made up as in `entity case`, and so is every other word that the integration's files do not have.
 
@@ -22,15 +22,15 @@ use syncline_model::value::Value;
 use syncline_model::value::mask::Mask;
 
 use super::unread::MemberUse;
-use super::{DocumentEnd, DocumentPlan, DryRun, RecordedAnswer, backdate};
+use super::{DocumentEnd, DocumentPlan, DryRun, SampledAnswer, backdate};
 use crate::Integration;
 
-/// The first line of a recording.
-pub const RECORDING_HEAD: &str =
-    "# Recorded by `syncline connectors check --save`, with made-up personal data.\n";
+mod keys;
 
-/// The key by which a test file of a source is a recording: the time at which it was made.
-const RECORDED: &str = "recorded";
+pub use keys::SAMPLE;
+
+/// The first line of a sample.
+pub const SAMPLE_HEAD: &str = "# Saved by `syncline connectors check --save`, with made-up personal data.\n";
 
 /// Further names whose numbers and dates are personal or secret.
 const PRIVATE: &str = "latitude longitude lat lng lon dob born ssn salary wage pin secret";
@@ -38,9 +38,9 @@ const PRIVATE: &str = "latitude longitude lat lng lon dob born ssn salary wage p
 /// A number within a text counts as somebody's from this many digits on. Shorter ones are mostly ids that are numbers elsewhere.
 const DIGITS_MIN: usize = 7;
 
-/// A test file with recorded documents.
+/// A test file with the documents of a sample.
 #[derive(Debug)]
-pub struct SavedRecording {
+pub struct SavedSample {
     /// The file's text.
     pub text: String,
     /// The number of its documents.
@@ -51,12 +51,12 @@ pub struct SavedRecording {
     pub left_out: usize,
 }
 
-/// A case of a recording.
-struct RecordedDocument {
+/// A case of a sample.
+struct SampledDocument {
     name: String,
     place: Place,
     item: PolledItem,
-    answers: Vec<RecordedAnswer>,
+    answers: Vec<SampledAnswer>,
     then: Value,
 }
 
@@ -65,7 +65,7 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
     ///
     /// # Errors
     /// The file would not replay.
-    pub fn record(&self, source: &SourceDef, plans: &[DocumentPlan]) -> Result<SavedRecording, String> {
+    pub fn write_sample(&self, source: &SourceDef, plans: &[DocumentPlan]) -> Result<SavedSample, String> {
         let integration = self.integration;
         let mut plans: Vec<_> = plans.to_vec();
         plans.sort_by_key(|plan| !matches!(plan.end, DocumentEnd::Stops(_)));
@@ -74,9 +74,9 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
         let mask = integration.catalog.iter().fold(source.mask.clone(), |all, one| all.union(&one.mask));
         let mask = mask.and(PRIVATE.split(' '));
         let own = OwnWords::new(integration);
-        let head = [("source", Value::from(&*source.name)), (RECORDED, Value::from(self.now.to_string()))];
-        let text = format!("{RECORDING_HEAD}\n{}cases:\n", write_map(&head));
-        let mut saved = SavedRecording { text, count: 0, differing: Vec::new(), left_out: 0 };
+        let head = [("source", Value::from(&*source.name)), ("saved_at", Value::from(self.now.to_string()))];
+        let text = format!("{SAMPLE_HEAD}\n{}cases:\n", write_map(&head));
+        let mut saved = SavedSample { text, count: 0, differing: Vec::new(), left_out: 0 };
         let mut replay = DryRun::without_systems(integration, self.now);
         for plan in plans {
             let name = format!("document {}", saved.count + 1);
@@ -94,7 +94,7 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
         }
         let reader = Reader::default();
         let results =
-            reader.read("the recording", &saved.text).map(|file| replay_file(&file, &reader, integration));
+            reader.read("the sample", &saved.text).map(|file| replay_file(&file, &reader, integration));
         let failure = results.into_iter().flatten().find_map(|result| result.failure);
         let problem = reader.into_problems().iter().next().map(|problem| problem.message.clone());
         problem.or_else(|| Some(failure?.differences.join("; "))).map_or(Ok(saved), Err)
@@ -129,7 +129,7 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
 }
 
 impl DryRun<'_> {
-    fn replay(&mut self, source: &SourceDef, item: PolledItem, answers: &[RecordedAnswer]) -> DocumentEnd {
+    fn replay(&mut self, source: &SourceDef, item: PolledItem, answers: &[SampledAnswer]) -> DocumentEnd {
         self.script = answers.iter().cloned().collect();
         match pin!(self.plan(source, item)).poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(plan) => plan.end,
@@ -162,7 +162,7 @@ impl<'i> OwnWords<'i> {
     }
 
     /// Returns a plan's document and answers with made-up data. Each is made up by itself, so that one's id is not another's amount.
-    fn make_up(&self, plan: &DocumentPlan, process: &Process, mask: &Mask) -> (Value, Vec<RecordedAnswer>) {
+    fn make_up(&self, plan: &DocumentPlan, process: &Process, mask: &Mask) -> (Value, Vec<SampledAnswer>) {
         let results = plan.answers.iter().map(|answer| answer.result.clone().unwrap_or_else(Value::from));
         let (values, mut texts) = (Value::list(results.chain([plan.item.body.clone()])), BTreeSet::new());
         add_texts(&values, &mut texts);
@@ -171,12 +171,12 @@ impl<'i> OwnWords<'i> {
         let mut made_up = MadeUpData::new(process, mask, &files);
         made_up.learn_data("", &values);
         others.into_iter().flat_map(|text| self.list_foreign(text)).for_each(|word| made_up.add_text(word));
-        let answers = plan.answers.iter().map(|RecordedAnswer { call, result }| {
+        let answers = plan.answers.iter().map(|SampledAnswer { call, result }| {
             let result = match result {
                 Ok(value) => Ok(made_up.replace(value)),
                 Err(why) => Err(made_up.replace(&why.as_str().into()).to_plain_text()),
             };
-            RecordedAnswer { call: call.clone(), result }
+            SampledAnswer { call: call.clone(), result }
         });
         let answers = answers.collect();
         (made_up.replace(&plan.item.body), answers)
@@ -242,8 +242,8 @@ fn describe_end(end: &DocumentEnd) -> Value {
     }
 }
 
-fn write_case(name: &str, item: &PolledItem, answers: &[RecordedAnswer], end: &DocumentEnd) -> String {
-    let answers = answers.iter().map(|RecordedAnswer { call, result }| {
+fn write_case(name: &str, item: &PolledItem, answers: &[SampledAnswer], end: &DocumentEnd) -> String {
+    let answers = answers.iter().map(|SampledAnswer { call, result }| {
         let answer =
             result.clone().map_or_else(|why| ("refused", Value::from(why)), |result| ("result", result));
         Value::map([("call", Value::from(&**call)), answer])
@@ -260,17 +260,12 @@ fn write_case(name: &str, item: &PolledItem, answers: &[RecordedAnswer], end: &D
     text
 }
 
-/// Returns true if a test file of a source is a recording.
-pub(crate) fn is_recording(file: &YamlNode) -> bool {
-    file.get(RECORDED).is_some()
-}
-
-/// Reports the mistakes of a recording to `reader`.
+/// Reports the mistakes of a sample to `reader`.
 pub(crate) fn check_cases(file: &YamlNode, reader: &Reader, integration: &Integration) {
     read_file(file, reader, integration);
 }
 
-/// Replays a recording without mistakes.
+/// Replays a sample without mistakes.
 pub(crate) fn run_cases(file: &YamlNode, integration: &Integration) -> Vec<CaseResult> {
     replay_file(file, &Reader::default(), backdate(integration).as_ref().unwrap_or(integration))
 }
@@ -278,7 +273,7 @@ pub(crate) fn run_cases(file: &YamlNode, integration: &Integration) -> Vec<CaseR
 fn replay_file(file: &YamlNode, reader: &Reader, integration: &Integration) -> Vec<CaseResult> {
     let Some((source, now, cases)) = read_file(file, reader, integration) else { return Vec::new() };
     let mut run = DryRun::without_systems(integration, now);
-    let replay = |RecordedDocument { name, place, item, answers, then }| {
+    let replay = |SampledDocument { name, place, item, answers, then }| {
         let end = run.replay(source, item, &answers);
         let found = describe_end(&end);
         let failure = (found != then).then(|| {
@@ -289,8 +284,8 @@ fn replay_file(file: &YamlNode, reader: &Reader, integration: &Integration) -> V
                 DocumentEnd::Unfinished(why) => Some(why),
                 _ => None,
             });
-            differences.push("fix: if that is intended, record it again or delete the file".to_owned());
-            let step = format!("a recorded document of {}", source.name);
+            differences.push("fix: if that is intended, save it again or delete the file".to_owned());
+            let step = format!("a saved document of {}", source.name);
             CaseFailure { place: place.clone(), step, differences, exceptions: Vec::new() }
         });
         CaseResult { name, place, steps: 1, failure, seen: Coverage::default() }
@@ -302,9 +297,9 @@ fn read_file<'i>(
     file: &YamlNode,
     reader: &Reader,
     integration: &'i Integration,
-) -> Option<(&'i SourceDef, Timestamp, Vec<RecordedDocument>)> {
+) -> Option<(&'i SourceDef, Timestamp, Vec<SampledDocument>)> {
     let mut top = Item::root(file, reader).fields()?;
-    let (name, time, cases) = (top.text("source"), top.text(RECORDED), top.list("cases"));
+    let (name, time, cases) = (top.text("source"), top.text("saved_at"), top.list("cases"));
     top.finish();
     let (name, time) = (name?, time?);
     let (source, now) = (integration.sources.get(&*name.value), Timestamp::parse(&time.value));
@@ -312,7 +307,7 @@ fn read_file<'i>(
         name.refuse(
             reader,
             format!("there is no source `{}`", name.value),
-            "correct it, or delete the recording",
+            "correct it, or delete the sample",
         );
     }
     if now.is_none() {
@@ -321,7 +316,7 @@ fn read_file<'i>(
     Some((source?, now?, cases?.iter().filter_map(read_case).collect()))
 }
 
-fn read_case(case: &Item<'_>) -> Option<RecordedDocument> {
+fn read_case(case: &Item<'_>) -> Option<SampledDocument> {
     let mut fields = case.fields()?;
     let (name, event_type) = (fields.text("name"), fields.text("type"));
     let [body, then] = ["body", "then"].map(|key| fields.require(key).and_then(|item| to_value(item.node())));
@@ -329,13 +324,13 @@ fn read_case(case: &Item<'_>) -> Option<RecordedDocument> {
     fields.finish();
     let name = name?.value;
     let item = PolledItem { id: name.clone(), event_type: event_type?.value, body: body? };
-    Some(RecordedDocument { name, place: case.place().clone(), item, answers, then: then? })
+    Some(SampledDocument { name, place: case.place().clone(), item, answers, then: then? })
 }
 
-fn read_answer(answer: &Item<'_>) -> Option<RecordedAnswer> {
+fn read_answer(answer: &Item<'_>) -> Option<SampledAnswer> {
     let mut fields = answer.fields()?;
     let (call, refusal) = (fields.text("call"), fields.optional_text("refused"));
     let result = fields.optional("result").and_then(|item| to_value(item.node())).unwrap_or_default();
     fields.finish();
-    Some(RecordedAnswer { call: call?.value, result: refusal.map_or(Ok(result), |why| Err(why.value)) })
+    Some(SampledAnswer { call: call?.value, result: refusal.map_or(Ok(result), |why| Err(why.value)) })
 }

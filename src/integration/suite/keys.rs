@@ -9,7 +9,7 @@ pub static SOURCE_TESTS: KeyTable = KeyTable {
     intro: "`sources/<name>.test.yaml`. See [testing](sources.md#testing).",
     keys: &[
         Key::mandatory("source", "the source under test"),
-        Key::optional("recorded", "the time of a [recording](../guides/first-contact.md#save-a-recording), whose cases have keys of their own"),
+        Key::optional("saved_at", "only in a [saved sample](#saved-samples), whose cases have keys of their own"),
         Key::mandatory("cases", "").in_list().members(&[
             Key::mandatory("name", ""),
             Key::optional("headers", "or the properties of a message from a queue"),

@@ -7,14 +7,14 @@ use syncline_actors::process::{Catalog, Process};
 use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::source::SourceDef;
 use syncline_integration::Integration;
-use syncline_shapes::{ProcessReads, SystemShapes, Vocabulary};
+use syncline_shapes::{FileWords, ProcessReads, SystemShapes};
 
 pub(super) fn list_process_reads(integration: &Integration) -> Vec<(Arc<SystemShapes>, ProcessReads)> {
     let Integration { sources, connectors, catalog, files, .. } = integration;
     let sources = sources.values().map(|one| (one.shapes.clone(), list_for_source(one, catalog)));
     let connectors = connectors.values().map(|one| (one.shapes.clone(), list_for_connector(one, catalog)));
     let (mut all, vocabulary) =
-        (sources.chain(connectors).collect::<Vec<_>>(), Vocabulary::new(files.clone()));
+        (sources.chain(connectors).collect::<Vec<_>>(), FileWords::new(files.clone()));
     for (_, reads) in &mut all {
         reads.vocabulary = vocabulary.clone();
     }

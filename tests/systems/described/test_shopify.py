@@ -181,7 +181,7 @@ def test_a_check_takes_the_newest_orders_also_from_before_the_go_live_and_record
     assert "webhooks" in webhooks["not_read"]
     assert [one["name"] for group in polled["stops"] for one in group["documents"]] == ["shopify-1"]
     assert [(why.split(":")[0], count) for why, count in polled["unfinished"].items()] == [("`xero` cannot be asked", 99)]
-    assert not polled["recording"]["differing"] and "Berger" not in Path(polled["recording"]["file"]).read_text()
+    assert not polled["sample"]["differing"] and "Berger" not in Path(polled["sample"]["file"]).read_text()
     assert "100 cases passed" in shop.integration.test("--filter", "document ")
 
 

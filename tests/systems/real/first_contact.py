@@ -40,8 +40,8 @@ def plan_orders(erp: Any, connector: str, known: Integration, folder: Path) -> N
     assert erp.read_books() == before
     buyer = {"reference": "-", "customer": {"name": "Anna Berger 701", "email": "anna701@example.com"}, "currency": "EUR"}
     assert not integration.call(connector, "find_customer", buyer).get("id")
-    recording = Path(found["recording"]["file"]).read_text()
-    assert not [word for word in ("Berger", "anna7", "Hafenstr") if word in recording], recording
+    sample = Path(found["sample"]["file"]).read_text()
+    assert not [word for word in ("Berger", "anna7", "Hafenstr") if word in sample], sample
     assert "5 cases passed" in integration.test("--filter", "document ")
 
 

@@ -5,8 +5,7 @@ use syncline_model::document::{Fields, Item};
 
 use super::super::{ConnectorAuth, FormulaTree, PathPiece, RequestTemplate, RouteTemplate};
 use super::CALL_NAMES;
-use super::expressions::compile;
-use super::request::parse_pieces;
+use super::expressions::{compile, parse_pieces};
 use crate::protocol::{ProtocolSpec, SectionKeys};
 
 /// The headers that every message has unless the operation writes them itself, with their expressions.

@@ -6,7 +6,7 @@ use http::{HeaderName, Method};
 use syncline_formats::{BodyFormat, FormatKind};
 use syncline_model::document::{Fields, Item, Spanned};
 
-use super::expressions::{compile, parse_expr, parse_tree};
+use super::expressions::{compile, parse_expr, parse_member, parse_pieces, parse_tree};
 use super::{CALL_NAMES, parse_header_name, publish};
 use crate::contract::formula::Formula;
 use crate::contract::{BodyTemplate, FormattedBody, FormulaTree, PathPiece, RequestTemplate};
@@ -112,19 +112,6 @@ fn parse_pairs(entries: &[(Spanned<String>, Item<'_>)], known: &[&str]) -> Vec<(
     entries.iter().filter_map(|(name, item)| parse_member(&name.value, item, parse)).collect()
 }
 
-/// Parses an entry whose name may end in `?`: it is left out if something it needs is absent or null.
-pub(super) fn parse_member(
-    name: &str,
-    item: &Item<'_>,
-    parse: impl FnOnce(&Item<'_>) -> Option<FormulaTree>,
-) -> Option<(String, FormulaTree)> {
-    let value = parse(item)?;
-    Some(match name.strip_suffix('?') {
-        Some(name) => (name.to_owned(), FormulaTree::Optional(Box::new(value))),
-        None => (name.to_owned(), value),
-    })
-}
-
 pub(super) fn parse_leaf(item: &Item<'_>) -> Option<FormulaTree> {
     parse_expr(item, &CALL_NAMES).map(FormulaTree::Leaf)
 }
@@ -163,40 +150,4 @@ pub(super) fn parse_path(item: &Item<'_>, known: &[&str]) -> Option<Vec<PathPiec
         return None;
     }
     Some(pieces)
-}
-
-/// Parses a text that may have expressions in braces.
-pub(super) fn parse_pieces(item: &Item<'_>, text: &str, known: &[&str]) -> Option<Vec<PathPiece>> {
-    let mut pieces = Vec::new();
-    let mut rest = text;
-    while let Some(open) = rest.find('{') {
-        let (before, after) = (&rest[..open], &rest[open + 1..]);
-        let Some(close) = find_closing_brace(after) else {
-            item.refuse(format!("`{{` without `}}` in `{text}`"), "close it: `/orders/{input.id}`");
-            return None;
-        };
-        pieces.push(PathPiece::Text(before.to_owned()));
-        pieces.push(PathPiece::Value(compile(item, &after[..close], known)?));
-        rest = &after[close + 1..];
-    }
-    pieces.push(PathPiece::Text(rest.to_owned()));
-    pieces.retain(|piece| !matches!(piece, PathPiece::Text(text) if text.is_empty()));
-    Some(pieces)
-}
-
-/// Returns the position of the brace that closes the one before `text`, ignoring quoted text and nested braces.
-fn find_closing_brace(text: &str) -> Option<usize> {
-    let mut depth = 0_u32;
-    let mut quote = None;
-    for (at, c) in text.char_indices() {
-        match (quote, c) {
-            (Some(open), c) if c == open => quote = None,
-            (None, '\'' | '"') => quote = Some(c),
-            (None, '{') => depth += 1,
-            (None, '}') if depth == 0 => return Some(at),
-            (None, '}') => depth -= 1,
-            (Some(_) | None, _) => {}
-        }
-    }
-    None
 }

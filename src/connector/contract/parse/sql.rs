@@ -6,8 +6,7 @@ use http::Method;
 use syncline_model::document::{Fields, Item};
 
 use super::CALL_NAMES;
-use super::expressions::{compile, parse_tree};
-use super::request::parse_member;
+use super::expressions::{compile, parse_member, parse_tree};
 use crate::contract::{BodyTemplate, Formula, RequestTemplate, SqlTemplate};
 
 /// The first words of a query.
