@@ -1,7 +1,7 @@
 # The program and your integration. Build from the project's root, where `syncline init mine` has written the integration:
 #   docker build -f deploy/Dockerfile --build-arg INTEGRATION=mine -t syncline .
 # Without INTEGRATION the image gets config/, which has no integration unless you have put one there. Then mount yours over it.
-FROM rust:1.95-slim-bookworm AS build
+FROM rust:1.100-slim-bookworm AS build
 # For librdkafka, the client for Kafka; and for the loads of scripts/tune.
 RUN apt-get update && apt-get install -y --no-install-recommends g++ make pkg-config python3 libssl-dev zlib1g-dev redis-server && rm -rf /var/lib/apt/lists/*
 WORKDIR /src

@@ -77,7 +77,7 @@ mod tests {
         let wrong: Vec<_> = books.checks.iter().flat_map(|check| &check.wrong).collect();
         assert!(wrong.is_empty(), "{wrong:#?}");
         let url = format!("http://{}/v1/entities/poll/erp", stage.node_address());
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        syncline_base::trust::install_provider();
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
         let poll: serde_json::Value = client.get(url).send().await.unwrap().json().await.unwrap();
         assert!(matches!(poll["status"].as_str(), Some("idle" | "asking")), "{poll}");

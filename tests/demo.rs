@@ -84,7 +84,7 @@ impl Demo {
             .stderr(writer)
             .spawn()
             .unwrap();
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        syncline_base::trust::install_provider();
         let client =
             reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(PATIENCE).build().unwrap();
         let mut demo = Self { child, folder, home: String::new(), client, told: Vec::new() };

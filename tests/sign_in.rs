@@ -305,7 +305,7 @@ async fn a_sign_in_to_a_certified_provider_survives_the_rotation_of_refresh_toke
 /// Starts a system that answers only to clients with a certificate of `authority`. Returns its port.
 async fn serve_to_known(authority: &Authority) -> u16 {
     let own = authority.issue("localhost");
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(syncline_base::trust::build_provider());
     let certificate = |pem: &str| CertificateDer::from_pem_slice(pem.as_bytes()).unwrap();
     let mut roots = RootCertStore::empty();
     roots.add(certificate(&authority.pem())).unwrap();

@@ -35,7 +35,7 @@ impl Timestamp {
 
     /// Parses RFC 3339, also without an offset or a time of day: `2026-12-01` is the start of that day in UTC. `None` for anything else.
     pub fn parse_date(text: &str) -> Option<Self> {
-        let utc = |at: jiff::civil::DateTime| at.to_zoned(jiff::tz::TimeZone::UTC).ok();
+        let utc = |at: jiff::civil::DateTime| at.to_zoned_datetime(jiff::tz::TimeZone::UTC).ok();
         Self::parse(text)
             .or_else(|| text.parse().ok().and_then(utc).map(|at| Self(at.timestamp().as_millisecond())))
     }

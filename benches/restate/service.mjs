@@ -5,13 +5,6 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { createServer } from "node:http2";
 import * as restate from "@restatedev/restate-sdk";
 
-// The SDK needs it, and Node.js 20 lacks it.
-Promise.withResolvers ??= () => {
-  const parts = {};
-  parts.promise = new Promise((resolve, reject) => Object.assign(parts, { resolve, reject }));
-  return parts;
-};
-
 const key = Buffer.from(process.env.SYNCLINE_LOAD_SECRET.replace("whsec_", ""), "base64");
 
 function verify({ headers, body }) {

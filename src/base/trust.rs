@@ -1,4 +1,4 @@
-//! The certificate authorities that TLS clients trust.
+//! The cryptography of TLS, and the certificate authorities that its clients trust.
 //!
 //! With `SSL_CERT_FILE` set, the TLS libraries load that file instead of the machine's authorities (rustls-native-certs 0.8). Every client adds
 //! those again from here, so that an own authority does not cut off all public servers. `SSL_CERT_DIR` replaces them, as it does in OpenSSL.
@@ -11,6 +11,22 @@ use base64::engine::general_purpose::STANDARD;
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls_native_certs::load_certs_from_paths;
+
+/// Returns the cryptography of all TLS connections.
+#[doc(hidden)]
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but the provider that has one needs more than a C compiler"
+)]
+pub fn build_provider() -> rustls::crypto::CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
+/// Makes that cryptography the one of libraries that take none from us, unless the process has chosen another.
+#[doc(hidden)]
+pub fn install_provider() {
+    let _ = build_provider().install_default();
+}
 
 /// The folders in which Debian, Alpine and SUSE, and Red Hat keep their authorities.
 const MACHINE_FOLDERS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];

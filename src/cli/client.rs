@@ -77,7 +77,7 @@ pub(super) fn build_http_client() -> Result<reqwest::Client, CliError> {
         }
     };
     // A second installation answers with the first provider, which is the same one.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    syncline_base::trust::install_provider();
     let client =
         reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).no_proxy().timeout(TIMEOUT);
     let hidden = list_hidden_roots().iter().filter_map(|root| reqwest::Certificate::from_der(root).ok());

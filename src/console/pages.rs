@@ -59,7 +59,7 @@ use axum::http::header;
 use axum::middleware;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use syncline_api::{DecisionForm, DecisionKind, InterventionRequest, MessageOutcome, PROPOSED, Refusal};
@@ -233,7 +233,7 @@ async fn take_choice(
     };
     let open =
         open.ok_or_else(|| HttpProblem::not_found(format!("{id} is not open: it has been dealt with")))?;
-    let content = decide::render_page(&shown, (open, &Markup::default()), true, (&typed, problem.as_deref()));
+    let content = decide::render_page(&shown, (open, &Html::default()), true, (&typed, problem.as_deref()));
     Ok(HtmlPage::new(&open.summary, Some(&visitor), &content).with_status(status).into_response())
 }
 
@@ -252,7 +252,7 @@ fn redirect_after_choice(typed: &SubmittedValues, outcome: MessageOutcome) -> Re
 }
 
 /// Says what has followed from the decision in the record `seq` of an entity. It is read from the journal: anybody could write it into an address.
-async fn render_booked(backend: &Backend, entity: &EntityId, seq: &str) -> Result<Markup, HttpProblem> {
+async fn render_booked(backend: &Backend, entity: &EntityId, seq: &str) -> Result<Html, HttpProblem> {
     let seq = seq
         .parse()
         .map_err(|_odd| HttpProblem::bad_request(format!("`{BOOKED}` is not a record's number")))?;

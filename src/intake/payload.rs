@@ -15,12 +15,13 @@ pub(crate) fn pack<'r>(requests: impl Iterator<Item = &'r [u8]> + Clone) -> Byte
         plain.extend(u32::try_from(request.len()).expect("a request is far below 4 GiB").to_be_bytes());
         plain.extend_from_slice(request);
     }
-    [&[VERSION][..], &lz4_flex::compress_prepend_size(&plain)].concat().into()
+    [&[VERSION][..], &lz4_flex::block::compress_prepend_size(&plain)].concat().into()
 }
 
 /// Decodes requests; `None` if this release does not know the form.
 pub(crate) fn unpack(payload: &[u8]) -> Option<Vec<Bytes>> {
-    let plain = Bytes::from(lz4_flex::decompress_size_prepended(payload.strip_prefix(&[VERSION])?).ok()?);
+    let plain =
+        Bytes::from(lz4_flex::block::decompress_size_prepended(payload.strip_prefix(&[VERSION])?).ok()?);
     let (mut requests, mut rest) = (Vec::new(), &plain[..]);
     while !rest.is_empty() {
         let (length, after) = rest.split_first_chunk()?;

@@ -289,7 +289,7 @@ impl SourceIntake {
 
     pub(crate) fn spend_allowance(&self, batch: &IntakeBatch) {
         let spend = |left: u64| Some(left.saturating_sub(batch.payload.len() as u64));
-        let _ = self.allowance.fetch_update(Ordering::Relaxed, Ordering::Relaxed, spend);
+        let _ = self.allowance.try_update(Ordering::Relaxed, Ordering::Relaxed, spend);
     }
 
     pub(crate) fn read_passage(&self) -> Passage {

@@ -224,7 +224,7 @@ impl Redis {
     /// [`Error::Unavailable`] if no server can be reached.
     pub async fn open(options: RedisOptions) -> Result<Arc<Self>, Error> {
         // The Redis client uses the process's crypto provider. If one is already installed, it is the same.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        syncline_base::trust::install_provider();
         let shared = Arc::new(RedisContext::new(options));
         let servers = Servers::new(shared.clone())?;
         let redis = Arc::new_cyclic(|this| Self {

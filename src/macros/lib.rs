@@ -6,8 +6,8 @@ use proc_macro::TokenStream;
 use quote::{format_ident, quote};
 use syn::visit_mut::{self, VisitMut};
 use syn::{
-    FnArg, Ident, ImplItem, ImplItemFn, ItemImpl, Lifetime, Receiver, ReturnType, Signature, TypeReference,
-    parse_macro_input, parse_quote,
+    FnArg, Ident, ImplItem, ImplItemFn, ItemImpl, Lifetime, Receiver, ReceiverKind, ReturnType, Signature,
+    TypeReference, parse_macro_input, parse_quote,
 };
 
 /// Converts a struct to and from a map, or an enum without data to and from a word. Only for the crate `syncline-actors`.
@@ -40,7 +40,7 @@ pub fn derive_outgoing(item: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn async_impl(_: TokenStream, item: TokenStream) -> TokenStream {
     let mut block = parse_macro_input!(item as ItemImpl);
-    let name = block.trait_.as_ref().and_then(|(_, path, _)| path.segments.last());
+    let name = block.trait_.as_ref().and_then(|(path, _)| path.segments.last());
     let name = name.expect("`async_impl` is for the implementation of a trait").ident.clone();
     let mut moved = Vec::new();
     for item in &mut block.items {
@@ -109,7 +109,7 @@ struct LifetimeNamer<F>(F);
 
 impl<F: FnMut() -> Lifetime> VisitMut for LifetimeNamer<F> {
     fn visit_receiver_mut(&mut self, receiver: &mut Receiver) {
-        if let Some((_, lifetime)) = &mut receiver.reference {
+        if let ReceiverKind::Reference(_, lifetime, _) = &mut receiver.kind {
             lifetime.get_or_insert_with(&mut self.0);
         }
     }

@@ -134,7 +134,7 @@ def main(words: Sequence[str]) -> int:
         print(__doc__, *(f"  {name:<13}{group.minutes:>3}  {group.about}" for name, group in GROUPS.items()), sep="\n")
         return 0
     if missing := [program for program in ("cargo", "cc") if not shutil.which(program)]:
-        sys.exit(f"`{missing[0]}` is missing. The tests need Rust 1.95 or later and a C compiler.")
+        sys.exit(f"`{missing[0]}` is missing. The tests need Rust 1.100 or later and a C compiler.")
     sys.stdout.reconfigure(line_buffering=True)  # type: ignore[union-attr]
     for ending in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(ending, signal.default_int_handler)

@@ -46,6 +46,6 @@ pub(crate) fn client() -> reqwest::Client {
 /// Returns a builder that ignores the machine's proxy and certificates. Loading those costs more than most requests.
 pub(crate) fn client_builder() -> reqwest::ClientBuilder {
     // Installing a provider twice fails harmlessly: the first one stays.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    syncline_base::trust::install_provider();
     reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(PATIENCE)
 }

@@ -257,7 +257,7 @@ fn find_liability(
 }
 
 fn find_deadline(inputs: MonthInputs<'_>, day: Date) -> Timestamp {
-    let end = day.tomorrow().and_then(|next| next.to_zoned(inputs.plan.zone.clone()));
+    let end = day.tomorrow().and_then(|next| next.to_zoned_datetime(inputs.plan.zone.clone()));
     let end = Timestamp(end.map_or(0, |end| end.timestamp().as_millisecond()));
     end.plus(POSTED_AFTER).plus(inputs.plan.rules.booked_within)
 }

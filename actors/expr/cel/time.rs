@@ -257,7 +257,7 @@ impl Time {
 
     fn write_pattern(self, pattern: &str, zone: &TimeZone) -> Option<String> {
         let broken_down = match Offset::UTC.to_timestamp(self.0) {
-            Ok(at) => BrokenDownTime::from(&at.to_zoned(zone.clone())),
+            Ok(at) => BrokenDownTime::from(&at.to_zoned_datetime(zone.clone())),
             Err(_) => BrokenDownTime::from(self.to_local(zone)?),
         };
         broken_down.to_string(pattern).ok()

@@ -49,7 +49,7 @@ impl HttpCertificate {
 fn build_config(cert: &Path, key: &Path) -> Result<ServerConfig, Error> {
     let chain = read_chain(cert)?;
     let private = read_key(key)?;
-    let mut config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    let mut config = ServerConfig::builder_with_provider(Arc::new(crate::trust::build_provider()))
         .with_safe_default_protocol_versions()
         .expect("ring has the suites of TLS 1.2 and 1.3")
         .with_no_client_auth()

@@ -245,7 +245,7 @@ impl Pair {
         let mut roots = rustls::RootCertStore::empty();
         let cert = CertificateDer::from_pem_slice(self.pem.as_bytes()).expect("it was just made");
         roots.add(cert).expect("it was just made");
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(syncline_base::trust::build_provider());
         let mut config = rustls::ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .expect("ring has them")

@@ -72,7 +72,7 @@ impl ClusterAuthority {
         roots.add_parsable_certificates(
             CertificateDer::pem_slice_iter(authority.certificate.as_bytes()).flatten(),
         );
-        let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms.all;
+        let algorithms = syncline_base::trust::build_provider().signature_verification_algorithms.all;
         let parsed = ParsedCertificate::try_from(&sample).ok()?;
         verify_server_cert_signed_by_trust_anchor(&parsed, &roots, &[], UnixTime::now(), algorithms).ok()?;
         Some(authority)

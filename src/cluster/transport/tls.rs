@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, DnsName, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
@@ -218,7 +218,7 @@ fn build_configs(
     let chain = parse_certificates(&bytes[1]).map_err(of_cert)?;
     let key = PrivateKeyDer::from_pem_slice(&bytes[2])
         .map_err(|error| of_key(describe_pem_error(&error, "PRIVATE KEY")))?;
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(syncline_base::trust::build_provider());
     check_own(&chain, &roots, name, &provider, clock).map_err(of_cert)?;
 
     let roots = Arc::new(roots);

@@ -28,7 +28,7 @@ impl DailyLimit {
     /// Returns the time from which calls count at `now`.
     pub fn find_day_start(&self, now: Timestamp) -> Timestamp {
         let midnight = self.resets.as_ref().and_then(|zone| {
-            let local = jiff::Timestamp::from_millisecond(now.0).ok()?.to_zoned(zone.clone());
+            let local = jiff::Timestamp::from_millisecond(now.0).ok()?.to_zoned_datetime(zone.clone());
             Some(Timestamp(local.start_of_day().ok()?.timestamp().as_millisecond()))
         });
         midnight.unwrap_or_else(|| now.minus(Duration::from_hours(24)))

@@ -158,7 +158,7 @@ impl HttpWire {
     /// Creates the clients; no connection is made yet.
     pub fn new() -> Result<Self, WireSetupError> {
         // A second call returns the provider that is already installed, which is the same one: only this crate installs any.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        syncline_base::trust::install_provider();
         let client = |allow_private| {
             build_client(allow_private)
                 .build()

@@ -1,7 +1,7 @@
 //! The account page: shows the basis of the visitor's rights, and issues tokens for the command line.
 
 use axum::http::{HeaderMap, StatusCode};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_base::guard::role_name;
 use syncline_base::problem::HttpProblem;
 
@@ -53,7 +53,7 @@ pub(super) async fn make_token(
     Ok(HtmlPage::new("Account", Some(&visitor), &content))
 }
 
-fn describe(visitor: &Visitor) -> Markup {
+fn describe(visitor: &Visitor) -> Html {
     let groups = &visitor.who.1.groups;
     html! {
         h1 { (visitor.who.0) }

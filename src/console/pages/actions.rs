@@ -3,7 +3,7 @@
 use axum::extract::Form;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{AllocationScreen, DecisionChoice, DecisionForm, DecisionKind, MessageOutcome, PROPOSED};
 use syncline_base::problem::HttpProblem;
 use syncline_model::id::EntityId;
@@ -29,7 +29,7 @@ pub(super) fn action_path(id: &str, name: &str) -> String {
 }
 
 /// Renders a link to the page of each action.
-pub(super) fn render_links(id: &str, actions: &DecisionForm) -> Markup {
+pub(super) fn render_links(id: &str, actions: &DecisionForm) -> Html {
     html! {
         @if !actions.choices.is_empty() {
             p.buttons { @for action in &actions.choices {

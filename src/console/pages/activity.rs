@@ -4,7 +4,7 @@ use axum::Router;
 use axum::response::IntoResponse;
 use axum::routing::get;
 use futures::stream;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ActivityList, ActivityQuery, PersonActivity, activity_csv_head, activity_csv_line};
 use syncline_base::clock::{Clock as _, SystemClock};
 
@@ -85,7 +85,7 @@ fn to_address(path: &str, query: &ActivityQuery, after: Option<&str>) -> String 
     if pairs.is_empty() { path.to_owned() } else { format!("{path}?{}", pairs.join("&")) }
 }
 
-fn render_page(found: &ActivityList, query: &ActivityQuery) -> Markup {
+fn render_page(found: &ActivityList, query: &ActivityQuery) -> Html {
     let bank_changes = format!("/activity?field=bank&since={:.7}-01", SystemClock.now().to_string());
     html! {
         (render_style())
@@ -112,7 +112,7 @@ fn render_page(found: &ActivityList, query: &ActivityQuery) -> Markup {
     }
 }
 
-fn render_row(act: &PersonActivity) -> Markup {
+fn render_row(act: &PersonActivity) -> Html {
     html! {
         tr {
             td { (render_second(&act.at)) }
@@ -125,7 +125,7 @@ fn render_row(act: &PersonActivity) -> Markup {
     }
 }
 
-fn render_form(query: &ActivityQuery) -> Markup {
+fn render_form(query: &ActivityQuery) -> Html {
     let input = |label: &str, name: &str, value: &Option<String>, example: &str| {
         html! { label { (label) input name=(name) value=[value.as_deref()] placeholder=(example) size="10" autocomplete="off"; } }
     };

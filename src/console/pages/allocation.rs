@@ -3,7 +3,7 @@
 mod shares;
 
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{AllocationQuery, AllocationScreen, DecisionChoice, DecisionForm, InputField, RecordCard};
 use syncline_base::problem::HttpProblem;
 use syncline_model::id::EntityId;
@@ -66,8 +66,8 @@ pub(super) fn render_screen(
     screen: &AllocationScreen,
     (form, path): (&DecisionForm, &str),
     (typed, problem): (&SubmittedValues, Option<&str>),
-) -> Markup {
-    let Some(choice) = form.choices.first() else { return Markup::default() };
+) -> Html {
+    let Some(choice) = form.choices.first() else { return Html::default() };
     let (entered, noun) = (EnteredShares::read(screen, typed), to_words(&screen.among));
     let (own, others): (Vec<_>, Vec<_>) =
         screen.candidates.iter().partition(|card| card.has_party_of(&screen.card));
@@ -100,7 +100,7 @@ pub(super) fn render_screen(
 }
 
 /// Renders the sender's text, and marks the words that a candidate's number ends with.
-fn render_marked(screen: &AllocationScreen) -> Markup {
+fn render_marked(screen: &AllocationScreen) -> Html {
     const LETTERS_MIN: usize = 4;
     let is_number = |word: &str| {
         let word = word.trim_matches(|letter: char| !letter.is_alphanumeric()).to_uppercase();
@@ -115,7 +115,7 @@ fn render_table(
     cards: &[&RecordCard],
     entered: &EnteredShares<'_>,
     typed: &SubmittedValues,
-) -> Markup {
+) -> Html {
     html! {
         @if !cards.is_empty() {
             div.wide { table.lines.shares {
@@ -134,7 +134,7 @@ fn render_row(
     card: &RecordCard,
     problem: Option<&String>,
     typed: &SubmittedValues,
-) -> Markup {
+) -> Html {
     let [share, fill, meant] = [SHARE, FILL, MEANT].map(|prefix| format!("{prefix}{}", card.id));
     html! { tr {
         td {
@@ -162,7 +162,7 @@ fn render_summary(
     choice: &DecisionChoice,
     entered: &EnteredShares<'_>,
     typed: &SubmittedValues,
-) -> Markup {
+) -> Html {
     html! {
         section.card.decide {
             h2.first { "Summary" }

@@ -4,7 +4,7 @@ use axum::Router;
 use axum::extract::Form;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::csv;
 use syncline_api::{
@@ -178,7 +178,7 @@ fn render_page(
     visitor: &Visitor,
     done: Option<&Approval>,
     refused: Option<(&ApprovalForm, &str)>,
-) -> Markup {
+) -> Html {
     html! {
         h1 { "Approvals" }
         p.quiet { "Changes that need a second person. Nothing happens until somebody else approves them." }
@@ -207,7 +207,7 @@ fn is_connector(approval: &Approval) -> bool {
 }
 
 /// Renders the result of a change that was just decided.
-fn render_confirmation(done: &Approval) -> Markup {
+fn render_confirmation(done: &Approval) -> Html {
     let text = match &*done.status {
         "waiting" if done.own => "needs two people. It is your proposal now, and waits for somebody else.",
         "done" => "was approved and is done.",
@@ -225,7 +225,7 @@ fn render_confirmation(done: &Approval) -> Markup {
     }
 }
 
-fn render_card(approval: &Approval, visitor: &Visitor, reason: &str) -> Markup {
+fn render_card(approval: &Approval, visitor: &Visitor, reason: &str) -> Html {
     html! {
         article id=(approval.id) {
             h2.first { (approval.summary.replace('`', "")) }
@@ -249,7 +249,7 @@ fn render_card(approval: &Approval, visitor: &Visitor, reason: &str) -> Markup {
     }
 }
 
-fn render_comparison(changes: &[ProposedValue]) -> Markup {
+fn render_comparison(changes: &[ProposedValue]) -> Html {
     html! {
         @if changes.is_empty() { p.quiet { "It changes no value of the record itself." } } @else {
             table.compare {
@@ -266,7 +266,7 @@ fn render_comparison(changes: &[ProposedValue]) -> Markup {
     }
 }
 
-fn render_form(approval: &Approval, reason: &str) -> Markup {
+fn render_form(approval: &Approval, reason: &str) -> Html {
     let can_decide = approval.forbidden.is_none();
     html! {
         @if let Some(why) = approval.forbidden.as_ref().filter(|_| !approval.own) { p.quiet { "You cannot decide this: " (why) "." } }
@@ -295,7 +295,7 @@ fn find_request(exception: &ExceptionInfo) -> Option<&RequestedChange> {
     exception.form.as_ref()?.choices.iter().find_map(|choice| choice.approves.as_ref())
 }
 
-fn render_decision_card(exception: &ExceptionInfo) -> Markup {
+fn render_decision_card(exception: &ExceptionInfo) -> Html {
     html! {
         article {
             h3 { (exception.summary) }

@@ -1,15 +1,15 @@
 //! The table of the webhooks that wait in the intake.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::BacklogInfo;
 
 use super::board::format_duration;
 use super::inbox::format::{capitalize, format_number};
 
 /// Renders the backlogs that are not empty, the oldest first. Renders nothing if no source has an intake.
-pub(super) fn render_table(mut backlogs: Vec<&BacklogInfo>) -> Markup {
+pub(super) fn render_table(mut backlogs: Vec<&BacklogInfo>) -> Html {
     if backlogs.is_empty() {
-        return Markup::default();
+        return Html::default();
     }
     backlogs.retain(|backlog| backlog.requests > 0);
     backlogs.sort_by_key(|backlog| std::cmp::Reverse(backlog.oldest_seconds));
@@ -30,7 +30,7 @@ pub(super) fn render_table(mut backlogs: Vec<&BacklogInfo>) -> Markup {
     }
 }
 
-fn render_row(backlog: &BacklogInfo) -> Markup {
+fn render_row(backlog: &BacklogInfo) -> Html {
     html! {
         tr {
             td { (backlog.title) }
@@ -43,7 +43,7 @@ fn render_row(backlog: &BacklogInfo) -> Markup {
     }
 }
 
-pub(super) fn render_state(backlog: &BacklogInfo) -> Markup {
+pub(super) fn render_state(backlog: &BacklogInfo) -> Html {
     let state = capitalize(backlog.describe_state());
     html! { span.pill.bad[backlog.needs_attention()].now[!backlog.needs_attention()] { (state) } }
 }

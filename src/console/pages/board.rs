@@ -1,13 +1,13 @@
 //! The pages of processes and of service level objectives.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{Board, ProcessInfo, SloInfo, StateCountInfo};
 
 use super::figures::process_path;
 use super::words::{encode, render_entity_link, render_minute, to_words};
 
 /// Renders the page of processes.
-pub(super) fn render_processes(board: &Board) -> Markup {
+pub(super) fn render_processes(board: &Board) -> Html {
     html! {
         div.top { h1 { "Processes" } (render_as_of(board)) }
         p { a href="/figures" { "Figures: this month against the last" } }
@@ -17,7 +17,7 @@ pub(super) fn render_processes(board: &Board) -> Markup {
 }
 
 /// Shows how old the counts are, and which nodes are missing from them.
-fn render_as_of(board: &Board) -> Markup {
+fn render_as_of(board: &Board) -> Html {
     html! {
         @if let Some(at) = &board.as_of { span.quiet { "as of " (render_minute(at)) } }
         @if !board.silent.is_empty() {
@@ -26,7 +26,7 @@ fn render_as_of(board: &Board) -> Markup {
     }
 }
 
-fn render_process_card(process: &ProcessInfo) -> Markup {
+fn render_process_card(process: &ProcessInfo) -> Html {
     html! {
         article {
             h2.first { a href=(process_path(&process.process)) { (process.title) } " " span.count { (process.process) } }
@@ -43,14 +43,14 @@ fn render_process_card(process: &ProcessInfo) -> Markup {
     }
 }
 
-fn render_in_time(process: &ProcessInfo) -> Markup {
+fn render_in_time(process: &ProcessInfo) -> Html {
     html! {
         @if process.completed > 0 { ", " (format_percent(process.in_time, process.completed)) " in time" }
         " " span.quiet { "in the last 30 days" }
     }
 }
 
-fn render_states(process: &ProcessInfo) -> Markup {
+fn render_states(process: &ProcessInfo) -> Html {
     let exceptions = format!("/exceptions?kind={}", encode(&process.process));
     html! {
         table {
@@ -61,7 +61,7 @@ fn render_states(process: &ProcessInfo) -> Markup {
     }
 }
 
-fn render_state_row(state: &StateCountInfo) -> Markup {
+fn render_state_row(state: &StateCountInfo) -> Html {
     html! {
         tr {
             td { (to_words(&state.state)) }
@@ -74,7 +74,7 @@ fn render_state_row(state: &StateCountInfo) -> Markup {
 }
 
 /// Renders the record that has waited longest. The counts do not name one that rests in the archive.
-fn render_oldest(state: &StateCountInfo) -> Markup {
+fn render_oldest(state: &StateCountInfo) -> Html {
     if state.oldest.is_empty() {
         html! { "an archived record" }
     } else {
@@ -83,7 +83,7 @@ fn render_oldest(state: &StateCountInfo) -> Markup {
 }
 
 /// Renders the page of objectives.
-pub(super) fn render_objectives(board: &Board) -> Markup {
+pub(super) fn render_objectives(board: &Board) -> Html {
     html! {
         div.top { h1 { "Objectives" } (render_as_of(board)) }
         @if board.slos.is_empty() {
@@ -93,7 +93,7 @@ pub(super) fn render_objectives(board: &Board) -> Markup {
     }
 }
 
-fn render_objective(slo: &SloInfo, board: &Board) -> Markup {
+fn render_objective(slo: &SloInfo, board: &Board) -> Html {
     let left = (slo.budget_remaining * 100.0).clamp(0.0, 100.0);
     let is_spent = slo.budget_remaining <= 0.0;
     html! {

@@ -4,7 +4,7 @@ use axum::Router;
 use axum::extract::Form;
 use axum::response::Redirect;
 use axum::routing::post;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{CallInfo, CallMessage, KeepCallsRequest, RecordCalls, TimelineEntry};
 use syncline_base::problem::HttpProblem;
 use syncline_model::id::EntityId;
@@ -66,10 +66,10 @@ pub(super) async fn render_card(
     entries: &[TimelineEntry],
     may_decide: bool,
     for_engineers: bool,
-) -> Markup {
-    let Some(operate) = backend.operate.calls() else { return Markup::default() };
+) -> Html {
+    let Some(operate) = backend.operate.calls() else { return Html::default() };
     let calls = match operate.list_calls(id).await {
-        Ok(calls) if calls.items.is_empty() && !for_engineers => return Markup::default(),
+        Ok(calls) if calls.items.is_empty() && !for_engineers => return Html::default(),
         Ok(calls) => calls,
         Err(refusal) => {
             return html! { p.notice { "The calls cannot be shown now: " (to_problem(refusal).detail()) } };
@@ -99,7 +99,7 @@ pub(super) async fn render_card(
 }
 
 /// Renders until when the successful calls of a record or a connector are kept, with the form that begins or ends that.
-pub(super) fn render_keeping((kind, name): (&str, &str), until: Option<&str>, may_ask: bool) -> Markup {
+pub(super) fn render_keeping((kind, name): (&str, &str), until: Option<&str>, may_ask: bool) -> Html {
     html! {
         @if let Some(until) = until {
             form.keeping method="post" action="/calls/keep" {
@@ -121,7 +121,7 @@ pub(super) fn render_keeping((kind, name): (&str, &str), until: Option<&str>, ma
     }
 }
 
-fn render_rows(calls: &RecordCalls, entries: &[TimelineEntry]) -> Markup {
+fn render_rows(calls: &RecordCalls, entries: &[TimelineEntry]) -> Html {
     let longest = calls.items.iter().map(|call| call.took_ms).max().unwrap_or_default().max(250);
     let last_failure = calls.items.iter().rposition(|call| !call.is_success());
     // An outcome of a call that is listed would only repeat it.
@@ -160,7 +160,7 @@ fn find_exception(entry: &TimelineEntry) -> Option<&str> {
 }
 
 /// Renders a message. The sentence of its exception is left out, since it may have personal data.
-fn render_entry(entry: &TimelineEntry) -> Markup {
+fn render_entry(entry: &TimelineEntry) -> Html {
     let class = find_exception(entry);
     html! {
         div.line {
@@ -171,14 +171,14 @@ fn render_entry(entry: &TimelineEntry) -> Markup {
     }
 }
 
-fn render_mark((class, sign): (&str, &str), at: &str) -> Markup {
+fn render_mark((class, sign): (&str, &str), at: &str) -> Html {
     html! {
         span class={ "mark " (class) } aria-hidden="true" { (sign) }
         time datetime=(at) title=(at) { (at.get(11..19).unwrap_or(at)) }
     }
 }
 
-fn render_call(call: &CallInfo, longest_ms: u64, is_open: bool) -> Markup {
+fn render_call(call: &CallInfo, longest_ms: u64, is_open: bool) -> Html {
     let (class, sign) = match &*call.outcome {
         "found" | "absent" => ("good", "?"),
         "ok" => ("good", "→"),
@@ -206,7 +206,7 @@ fn render_call(call: &CallInfo, longest_ms: u64, is_open: bool) -> Markup {
     }
 }
 
-fn render_message(title: &str, message: &CallMessage) -> Markup {
+fn render_message(title: &str, message: &CallMessage) -> Html {
     let is_json = message.body.trim_start().starts_with(['{', '[']);
     html! {
         div {

@@ -1,6 +1,6 @@
 //! Renders the substance of actions and requests: amounts, old and new values, and both people.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ChangedValue, PersonActivity, RequestedChange};
 
 use super::inbox::format::money;
@@ -10,12 +10,12 @@ use super::words::to_words;
 /// Number of an action's values that are not folded away.
 const UNFOLDED: usize = 2;
 
-pub(super) fn render_style() -> Markup {
+pub(super) fn render_style() -> Html {
     html! { link rel="stylesheet" href="/evidence.css"; }
 }
 
 /// Renders what a person did.
-pub(super) fn render_action(act: &PersonActivity) -> Markup {
+pub(super) fn render_action(act: &PersonActivity) -> Html {
     // The values from the state on are consequences within the process.
     let is_plain = |change: &&ChangedValue| change.field != "state" && !change.new.starts_with(['[', '{']);
     let (first, rest) = act.changes.split_at(act.changes.iter().take(UNFOLDED).take_while(is_plain).count());
@@ -35,11 +35,11 @@ pub(super) fn render_action(act: &PersonActivity) -> Markup {
     }
 }
 
-pub(super) fn render_amount(act: &PersonActivity) -> Markup {
+pub(super) fn render_amount(act: &PersonActivity) -> Html {
     html! { @if let Some(amount) = &act.amount { (money(amount)) } }
 }
 
-fn render_changes(changes: &[ChangedValue]) -> Markup {
+fn render_changes(changes: &[ChangedValue]) -> Html {
     html! {
         @for change in changes {
             div.changed {
@@ -52,7 +52,7 @@ fn render_changes(changes: &[ChangedValue]) -> Markup {
 }
 
 /// Renders the change that a second person is asked to approve.
-pub(super) fn render_request(request: Option<&RequestedChange>) -> Markup {
+pub(super) fn render_request(request: Option<&RequestedChange>) -> Html {
     let Some(request) = request else { return html! {} };
     html! {
         @if !request.changes.is_empty() {
@@ -79,14 +79,14 @@ fn to_label(path: &str) -> String {
     to_words(path).replace('.', " ")
 }
 
-fn render_new(change: &ChangedValue) -> Markup {
+fn render_new(change: &ChangedValue) -> Html {
     html! {
         strong { (render_text(change, &change.new)) }
         @if !change.numeric && !change.new.is_empty() && change.old.as_ref() == Some(&change.new) { " (the hidden part differs)" }
     }
 }
 
-fn render_text(change: &ChangedValue, text: &str) -> Markup {
+fn render_text(change: &ChangedValue, text: &str) -> Html {
     html! {
         @if text.is_empty() { span.quiet { "none" } }
         @else if change.numeric { (Locale::current().format_input(text)) }

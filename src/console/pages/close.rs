@@ -3,7 +3,7 @@
 use axum::Router;
 use axum::response::IntoResponse;
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::csv;
 use syncline_api::{CloseChecklist, CloseItem, CloseTotal, OpenItems};
 
@@ -170,7 +170,7 @@ async fn render_page(
     Ok(HtmlPage::new("Month close", Some(visitor), &content))
 }
 
-fn render_head(list: &CloseChecklist) -> Markup {
+fn render_head(list: &CloseChecklist) -> Html {
     let locale = Locale::current();
     let to_path = |month: &str, company: &str| month_path(&CloseChecklist::join_name(month, company));
     html! {
@@ -200,7 +200,7 @@ fn render_head(list: &CloseChecklist) -> Markup {
     }
 }
 
-fn render_tiles(list: &CloseChecklist) -> Markup {
+fn render_tiles(list: &CloseChecklist) -> Html {
     let currencies: std::collections::BTreeSet<&str> =
         list.totals.iter().map(|total| &*total.currency).collect();
     html! {
@@ -229,7 +229,7 @@ fn render_items(
     (place, open): (usize, &OpenItems),
     rows: &[ListRow<CloseItem>],
     may_decide: bool,
-) -> Markup {
+) -> Html {
     let name_systems = |item: &CloseItem| {
         let titles = item
             .between

@@ -1,6 +1,6 @@
 //! The business columns of lists of records: their cells, their order and their place in CSV files.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ColumnValue, RecordColumns};
 use syncline_base::problem::HttpProblem;
 use syncline_model::entity::amount::ExactDecimal;
@@ -65,11 +65,11 @@ impl ColumnSet {
         Some(value.unwrap_or_default())
     }
 
-    pub(super) fn render_headings(&self, order: &ListOrder, path: &str) -> Markup {
+    pub(super) fn render_headings(&self, order: &ListOrder, path: &str) -> Html {
         html! { @for (label, has_amounts) in &self.labels { (order.render_heading(path, label, *has_amounts)) } }
     }
 
-    pub(super) fn render_cells(&self, record: &RecordColumns) -> Markup {
+    pub(super) fn render_cells(&self, record: &RecordColumns) -> Html {
         html! {
             @for (label, _) in &self.labels {
                 @match self.find(record, label).unwrap_or_default() {
@@ -141,7 +141,7 @@ impl ListOrder {
     }
 
     /// Renders a heading that sorts the list at `path`, or reverses it. Amounts begin with the largest.
-    pub(super) fn render_heading(&self, path: &str, label: &str, has_amounts: bool) -> Markup {
+    pub(super) fn render_heading(&self, path: &str, label: &str, has_amounts: bool) -> Html {
         let is_descending =
             self.split().filter(|(own, _)| *own == label).map(|(_, is_descending)| is_descending);
         let sign = if is_descending.map_or(has_amounts, |is_descending| !is_descending) { "-" } else { "" };

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use axum::Router;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::Value;
 use syncline_api::Contracts;
 use syncline_base::problem::HttpProblem;
@@ -70,7 +70,7 @@ async fn download(_: Visitor, backend: Backend, NamePath(name): NamePath) -> Res
 }
 
 /// Renders the section called `part`, or else the first.
-fn render_page(Contracts { openapi, asyncapi }: &Contracts, part: Option<&str>) -> Markup {
+fn render_page(Contracts { openapi, asyncapi }: &Contracts, part: Option<&str>) -> Html {
     let mut groups: BTreeMap<&str, Vec<DescribedRoute<'_>>> = BTreeMap::new();
     for (path, methods) in list_entries(&openapi["paths"]) {
         for (method, operation) in list_entries(methods) {
@@ -82,7 +82,7 @@ fn render_page(Contracts { openapi, asyncapi }: &Contracts, part: Option<&str>) 
     let routes = groups.iter().map(|(tag, routes)| {
         html! { h3 { (tag) } @for route in routes { (render_route(openapi, *route)) } }
     });
-    let mut sections: Vec<(&str, &str, Vec<Markup>)> = vec![
+    let mut sections: Vec<(&str, &str, Vec<Html>)> = vec![
         ("Views", "Versioned, read-only data for portals and other programs.", views.collect()),
         (
             "Commands",
@@ -123,11 +123,11 @@ fn render_page(Contracts { openapi, asyncapi }: &Contracts, part: Option<&str>) 
     }
 }
 
-fn render_row(name: &str, summary: &str, content: &Markup) -> Markup {
+fn render_row(name: &str, summary: &str, content: &Html) -> Html {
     html! { details.row { summary { code { (name) } " " span.quiet { (summary) } } (content) } }
 }
 
-fn render_commands(document: &Value) -> Vec<Markup> {
+fn render_commands(document: &Value) -> Vec<Html> {
     let choices = list_items(&document["components"]["schemas"]["Command"]["oneOf"]);
     let commands: Vec<_> = choices.map(|choice| resolve(document, choice)).collect();
     let processes = commands.chunk_by(|one, next| one[PROCESS] == next[PROCESS]);
@@ -137,7 +137,7 @@ fn render_commands(document: &Value) -> Vec<Markup> {
     processes.map(render).collect()
 }
 
-fn render_command(document: &Value, command: &Value) -> Markup {
+fn render_command(document: &Value, command: &Value) -> Html {
     let members: Vec<_> =
         list_entries(&command["properties"]["data"]["properties"]).map(|(name, _)| name).collect();
     render_row(
@@ -147,7 +147,7 @@ fn render_command(document: &Value, command: &Value) -> Markup {
     )
 }
 
-fn render_channels(document: &Value, action: &str) -> Vec<Markup> {
+fn render_channels(document: &Value, action: &str) -> Vec<Html> {
     let render = |(_, operation): (&str, &Value)| {
         let channel = resolve(document, &operation["channel"]);
         let content = html! {
@@ -170,7 +170,7 @@ fn render_channels(document: &Value, action: &str) -> Vec<Markup> {
         .collect()
 }
 
-fn render_route(document: &Value, (method, path, operation): DescribedRoute<'_>) -> Markup {
+fn render_route(document: &Value, (method, path, operation): DescribedRoute<'_>) -> Html {
     let responses = &operation["responses"];
     let problems: Vec<_> =
         list_entries(responses).map(|(status, _)| status).filter(|status| !status.starts_with('2')).collect();

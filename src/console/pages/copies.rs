@@ -6,7 +6,7 @@ use axum::Router;
 use axum::extract::Form;
 use axum::response::Redirect;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{RecordCopy, UndoRequest};
 use syncline_base::problem::HttpProblem;
@@ -34,7 +34,7 @@ pub(super) fn name_field(path: &str) -> String {
 }
 
 /// Renders the values side by side, with those marked that differ from the first copy's.
-pub(super) fn render_copies(id: &str, copies: &[RecordCopy], may_decide: bool) -> Markup {
+pub(super) fn render_copies(id: &str, copies: &[RecordCopy], may_decide: bool) -> Html {
     let mut paths =
         Vec::from_iter(copies.iter().flat_map(|copy| copy.values.keys()).collect::<BTreeSet<_>>());
     paths.sort_by_key(|path| (path.contains('.'), *path != "name"));
@@ -63,8 +63,8 @@ pub(super) fn render_copies(id: &str, copies: &[RecordCopy], may_decide: bool) -
 }
 
 /// Renders what a customer owes; nothing for other records.
-pub(super) async fn render_balance(backend: &Backend, id: &EntityId) -> Markup {
-    let Ok(finance) = find_finance(backend) else { return Markup::default() };
+pub(super) async fn render_balance(backend: &Backend, id: &EntityId) -> Html {
+    let Ok(finance) = find_finance(backend) else { return Html::default() };
     let format = |amount: &str, currency: &str| Locale::current().format_money(amount, currency);
     html! {
         @match finance.read_balance(id).await {

@@ -4,7 +4,7 @@ use axum::Router;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{Diagnosis, EntityInfo, EvalRequest, EvaluatedPart, Evaluation, Refusal, SourceExcerpt};
 use syncline_base::config::Role;
 use syncline_base::guard::require_role;
@@ -30,7 +30,7 @@ pub(super) fn routes() -> Router<ConsoleState> {
 }
 
 /// Renders the links between the two pages of a record, for those who may open both.
-pub(super) fn render_tabs(visitor: &Visitor, backend: &Backend, id: &str, is_debug: bool) -> Markup {
+pub(super) fn render_tabs(visitor: &Visitor, backend: &Backend, id: &str, is_debug: bool) -> Html {
     let (path, kind) = (entity_path(id), id.split('/').next().unwrap_or_default());
     let has_page =
         backend.operate.debugging().is_some() && (kind == "quarantine" || !BUILTIN.contains(&kind));
@@ -71,7 +71,7 @@ async fn show(
         Some(offered) => {
             version_offer::render_card(&*backend.operate, &visitor.who, offered, &diagnosis.changes, "").await
         }
-        None => Markup::default(),
+        None => Html::default(),
     };
     let calls = calls::render_card(&backend, &id, &timeline.items, visitor.may_decide, true).await;
     let content = html! {
@@ -113,7 +113,7 @@ async fn download_case(
     Ok((headers, case.text).into_response())
 }
 
-fn render_cause(record: &EntityInfo, diagnosis: &Diagnosis) -> Markup {
+fn render_cause(record: &EntityInfo, diagnosis: &Diagnosis) -> Html {
     let others = record.exceptions.iter().filter(|open| Some(&open.id) != diagnosis.exception.as_ref());
     let failing = diagnosis.evaluation.as_ref().map(|evaluation| {
         evaluation.parts.iter().find(|part| part.has_failed).unwrap_or(&evaluation.result).expression.as_str()
@@ -135,7 +135,7 @@ fn render_cause(record: &EntityInfo, diagnosis: &Diagnosis) -> Markup {
 }
 
 /// Renders the lines around an expression, with its `failing` part marked.
-fn render_source(source: &SourceExcerpt, failing: &str) -> Markup {
+fn render_source(source: &SourceExcerpt, failing: &str) -> Html {
     let margins = source.lines.iter().filter(|line| !line.trim().is_empty());
     let margin = margins.map(|line| line.len() - line.trim_start_matches(' ').len()).min().unwrap_or(0);
     html! {
@@ -153,7 +153,7 @@ fn render_source(source: &SourceExcerpt, failing: &str) -> Markup {
     }
 }
 
-fn render_parts(evaluation: &Evaluation) -> Markup {
+fn render_parts(evaluation: &Evaluation) -> Html {
     html! {
         div.parts { table {
             thead { tr { th { "Part" } th { "Value" } } }
@@ -164,7 +164,7 @@ fn render_parts(evaluation: &Evaluation) -> Markup {
     }
 }
 
-fn render_value(part: &EvaluatedPart) -> Markup {
+fn render_value(part: &EvaluatedPart) -> Html {
     let whole = part.value.as_ref().map(|value| value.get()).filter(|json| *json != part.summary);
     html! {
         @if part.summary == format!("there is no `{}`", part.expression) && part.has_failed { span.pill.bad { "Missing" } }
@@ -179,7 +179,7 @@ fn render_trial(
     diagnosis: &Diagnosis,
     (typed, exception): (Option<&str>, Option<u64>),
     tried: Option<&Result<Evaluation, Refusal>>,
-) -> Markup {
+) -> Html {
     let failed = diagnosis.evaluation.as_ref().map(|evaluation| evaluation.result.expression.as_str());
     let shown = tried.and_then(|tried| tried.as_ref().ok()).or(diagnosis.evaluation.as_ref());
     html! {
@@ -204,7 +204,7 @@ fn render_trial(
     }
 }
 
-fn render_keeping(record: &EntityInfo, diagnosis: &Diagnosis) -> Markup {
+fn render_keeping(record: &EntityInfo, diagnosis: &Diagnosis) -> Html {
     let is_stuck = record.ending.is_none()
         && record.exceptions.iter().any(|open| matches!(&*open.class, "mapping" | "stalled"));
     html! {
@@ -224,7 +224,7 @@ fn render_keeping(record: &EntityInfo, diagnosis: &Diagnosis) -> Markup {
     }
 }
 
-fn render_details(record: &EntityInfo, diagnosis: &Diagnosis, owner: &str) -> Markup {
+fn render_details(record: &EntityInfo, diagnosis: &Diagnosis, owner: &str) -> Html {
     html! {
         section.card {
             h2.first { "Details" }

@@ -4,7 +4,7 @@ mod confirm;
 mod inputs;
 mod submitted;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 use syncline_api::{DecisionChoice, DecisionForm, EntityInfo, ExceptionInfo};
 use syncline_model::money::MoneyAmount;
@@ -48,10 +48,10 @@ pub(super) fn path(id: &str) -> String {
 /// Renders the page. `typed` is the person's earlier input, if it was refused with `problem`.
 pub(super) fn render_page(
     entity: &EntityInfo,
-    (exception, offer): (&ExceptionInfo, &Markup),
+    (exception, offer): (&ExceptionInfo, &Html),
     may_decide: bool,
     (typed, problem): (&SubmittedValues, Option<&str>),
-) -> Markup {
+) -> Html {
     let plain = select_plain(&entity.fields);
     html! {
         p.quiet { a href="/exceptions" { "Exceptions" } " / " (class_title(&exception.class)) }
@@ -105,7 +105,7 @@ fn select_plain(fields: &RawValue) -> Option<Box<RawValue>> {
 
 /// Renders the choices for the exception or record `id`. Each has a form with one button, so that Enter cannot take another. `path` takes the
 /// decision.
-pub(super) fn render_decision(id: &str, form: &DecisionForm, typed: &SubmittedValues, path: &str) -> Markup {
+pub(super) fn render_decision(id: &str, form: &DecisionForm, typed: &SubmittedValues, path: &str) -> Html {
     let open = form.choices.iter().position(|choice| choice.name == typed.get("choice")).unwrap_or(0);
     let untouched = typed.to_untouched();
     let render = |place: usize, choice: &DecisionChoice| {
@@ -129,7 +129,7 @@ fn render_choice(
     form: &DecisionForm,
     choice: &DecisionChoice,
     typed: &SubmittedValues,
-) -> Markup {
+) -> Html {
     let request = super::changes::render_request(choice.approves.as_ref());
     if choice.approves.as_ref().is_some_and(|request| request.own) && typed.get(REASON).is_empty() {
         return request;
@@ -160,6 +160,6 @@ fn render_choice(
 }
 
 /// Renders the inputs that a choice asks for, except its reason and the shares of an allocation.
-pub(super) fn render_asks(choice: &DecisionChoice, typed: &SubmittedValues) -> Markup {
+pub(super) fn render_asks(choice: &DecisionChoice, typed: &SubmittedValues) -> Html {
     html! { @for ask in choice.asks.iter().filter(|ask| ask.path != REASON && ask.kind != "list") { (inputs::render_ask(ask, typed)) } }
 }

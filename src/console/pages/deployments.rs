@@ -5,7 +5,7 @@ use axum::extract::Form;
 use axum::http::header;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{
     AffectedRecords, ApprovalRequest, ChangedFile, DeploymentAct, DeploymentFindings, DeploymentReview,
@@ -112,7 +112,7 @@ async fn build_page(
     Ok(HtmlPage::new("Deployment", Some(visitor), &content))
 }
 
-fn render_fault(fault: &KnownFault) -> Markup {
+fn render_fault(fault: &KnownFault) -> Html {
     let text = format!("This node's {fault} To get the fix, {}. Then deploy the files.", fault.fix);
     html! {
         p.notice {
@@ -121,7 +121,7 @@ fn render_fault(fault: &KnownFault) -> Markup {
     }
 }
 
-fn render_list(running: &RunningIntegration, reviews: &[DeploymentReview]) -> Markup {
+fn render_list(running: &RunningIntegration, reviews: &[DeploymentReview]) -> Html {
     let (waiting, ended): (Vec<_>, Vec<_>) =
         reviews.iter().partition(|one| one.status == DeploymentStatus::Waiting);
     let card = |review: &DeploymentReview| {
@@ -155,7 +155,7 @@ fn render_list(running: &RunningIntegration, reviews: &[DeploymentReview]) -> Ma
     }
 }
 
-fn render_facts(review: &DeploymentReview) -> Markup {
+fn render_facts(review: &DeploymentReview) -> Html {
     let waits = review.status == DeploymentStatus::Waiting;
     html! {
         p.facts {
@@ -167,7 +167,7 @@ fn render_facts(review: &DeploymentReview) -> Markup {
     }
 }
 
-fn render_outcome(review: &DeploymentReview, running: &RunningIntegration) -> Markup {
+fn render_outcome(review: &DeploymentReview, running: &RunningIntegration) -> Html {
     let is_in_force = running.applied.as_ref().is_some_and(|last| last.hash == review.hash);
     html! {
         @match review.status {
@@ -189,7 +189,7 @@ fn render_outcome(review: &DeploymentReview, running: &RunningIntegration) -> Ma
     }
 }
 
-fn render_effects(findings: &DeploymentFindings) -> Markup {
+fn render_effects(findings: &DeploymentFindings) -> Html {
     html! {
         h2 { "Business effect" }
         p.quiet { "From the stored records, as of " (render_minute(&findings.at)) ". Nothing was sent to any system." }
@@ -208,7 +208,7 @@ fn render_effects(findings: &DeploymentFindings) -> Markup {
     }
 }
 
-fn render_group(group: &AffectedRecords) -> Markup {
+fn render_group(group: &AffectedRecords) -> Html {
     html! {
         li {
             strong { (format_number(group.count)) " × " } (render_text(&group.what)) ". "
@@ -218,7 +218,7 @@ fn render_group(group: &AffectedRecords) -> Markup {
     }
 }
 
-fn render_changes(findings: &DeploymentFindings) -> Markup {
+fn render_changes(findings: &DeploymentFindings) -> Html {
     html! {
         h2 { "Changes and checks" }
         article { ul {
@@ -233,7 +233,7 @@ fn render_changes(findings: &DeploymentFindings) -> Markup {
     }
 }
 
-fn render_file(file: &ChangedFile) -> Markup {
+fn render_file(file: &ChangedFile) -> Html {
     let count = |sign: char| file.diff.lines().filter(|line| line.starts_with(sign)).count();
     html! {
         details.card open[file.diff.lines().count() <= OPEN_LINES_MAX] {
@@ -264,7 +264,7 @@ fn reveal(line: &str) -> String {
     shown
 }
 
-fn render_decision(review: &DeploymentReview, typed: &str) -> Markup {
+fn render_decision(review: &DeploymentReview, typed: &str) -> Html {
     let offers = |word: &str| review.choices.iter().any(|choice| choice == word);
     html! {
         h2 { "Decision" }
@@ -296,7 +296,7 @@ fn render_decision(review: &DeploymentReview, typed: &str) -> Markup {
     }
 }
 
-fn render_act(verb: &str, act: &DeploymentAct) -> Markup {
+fn render_act(verb: &str, act: &DeploymentAct) -> Html {
     html! {
         li {
             span.pill.good[verb == "approved"] { (verb) } " by " strong { (act.by) } ", " (render_minute(&act.at))
@@ -306,6 +306,6 @@ fn render_act(verb: &str, act: &DeploymentAct) -> Markup {
 }
 
 /// Renders a message of the node, with the names in backticks as code.
-pub(super) fn render_text(text: &str) -> Markup {
+pub(super) fn render_text(text: &str) -> Html {
     html! { @for (place, part) in text.split('`').enumerate() { @if place % 2 == 1 { code { (part) } } @else { (part) } } }
 }

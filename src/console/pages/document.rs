@@ -1,6 +1,6 @@
 //! The page of a record as a business document: its head, its chain, its documents in other systems, and one history.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{
     Agreement, Counterpart, DecisionForm, EntityInfo, HeadInfo, RecordCard, RecordDocument, RecordOverview,
 };
@@ -17,7 +17,7 @@ const ROWS_SHOWN: usize = 5;
 const FOLLOWING_MAX: usize = 6;
 
 /// Says what has followed in the whole chain since the record's decision at the time `at`; `None` if the history lacks that decision.
-pub(super) fn render_following(document: &RecordDocument, entity: &EntityInfo, at: &str) -> Option<Markup> {
+pub(super) fn render_following(document: &RecordDocument, entity: &EntityInfo, at: &str) -> Option<Html> {
     let decision = document.history.iter().rposition(|line| line.entity == entity.id && line.at == at)?;
     let is_waiting = !document.pending.is_empty();
     Some(html! {
@@ -36,8 +36,8 @@ pub(super) fn render_top(
     document: &RecordDocument,
     overview: &RecordOverview,
     offered: &DecisionForm,
-    waits: &Markup,
-) -> Markup {
+    waits: &Html,
+) -> Html {
     let (card, entity) = (&document.card, &overview.entity);
     // The party and the chain have places of their own.
     let is_party = |line: &HeadInfo| {
@@ -67,7 +67,7 @@ pub(super) fn render_top(
     }
 }
 
-fn render_chain(document: &RecordDocument) -> Markup {
+fn render_chain(document: &RecordDocument) -> Html {
     html! {
         @if document.chain.len() > 1 {
             section {
@@ -85,7 +85,7 @@ fn render_chain(document: &RecordDocument) -> Markup {
 }
 
 /// Renders each document in another system, with its amount and whether it agrees. Those that need attention come first, and are never folded.
-pub(super) fn render_counterparts(document: &RecordDocument) -> Markup {
+pub(super) fn render_counterparts(document: &RecordDocument) -> Html {
     let is_settled = |row: &Counterpart| matches!(row.agreement, Agreement::Agrees | Agreement::NotCompared);
     let mut rows: Vec<&Counterpart> = document.counterparts.iter().collect();
     rows.sort_by_key(|row| (is_settled(row), row.record.number != document.card.number));
@@ -102,7 +102,7 @@ pub(super) fn render_counterparts(document: &RecordDocument) -> Markup {
     }
 }
 
-fn render_rows(rows: &[&Counterpart]) -> Markup {
+fn render_rows(rows: &[&Counterpart]) -> Html {
     html! {
         div.wide { table.lines {
             thead { tr { th { "System" } th { "Number" } th.num { "Amount" } th { "Status" } } }
@@ -121,7 +121,7 @@ fn render_rows(rows: &[&Counterpart]) -> Markup {
     }
 }
 
-fn render_agreement(agreement: &Agreement) -> Markup {
+fn render_agreement(agreement: &Agreement) -> Html {
     match agreement {
         Agreement::NotCompared => html! {},
         Agreement::Agrees => html! { span.pill.good { "Agrees" } },
@@ -135,7 +135,7 @@ fn render_agreement(agreement: &Agreement) -> Markup {
 }
 
 /// Renders the history of the whole chain. The record's newest decision links to its undoing, if that is `offered`.
-pub(super) fn render_history(document: &RecordDocument, offered: &DecisionForm) -> Markup {
+pub(super) fn render_history(document: &RecordDocument, offered: &DecisionForm) -> Html {
     let own = &document.card.id;
     let is_offered = |name: &&String| offered.choices.iter().any(|choice| choice.name == **name);
     html! {
@@ -159,7 +159,7 @@ pub(super) fn render_history(document: &RecordDocument, offered: &DecisionForm) 
     }
 }
 
-pub(super) fn render_details(details: &[HeadInfo]) -> Markup {
+pub(super) fn render_details(details: &[HeadInfo]) -> Html {
     html! {
         @if !details.is_empty() {
             section {
@@ -177,7 +177,7 @@ pub(super) fn render_details(details: &[HeadInfo]) -> Markup {
     }
 }
 
-pub(super) fn render_link(card: &RecordCard) -> Markup {
+pub(super) fn render_link(card: &RecordCard) -> Html {
     html! { a href=(entity_path(&card.id)) { (to_name(card)) } }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{DriftInfo, DriftReport};
 
 use super::words::{render_entity_link, render_minute};
@@ -19,7 +19,7 @@ const KINDS: [(&str, &str); 7] = [
 ];
 
 /// `absent` are the records that do not exist, because their first message is held.
-pub(super) fn render_page(report: &DriftReport, absent: &BTreeSet<&String>) -> Markup {
+pub(super) fn render_page(report: &DriftReport, absent: &BTreeSet<&String>) -> Html {
     html! {
         div.top { h1 { "Drift" } }
         p.quiet {
@@ -40,7 +40,7 @@ pub(super) fn render_page(report: &DriftReport, absent: &BTreeSet<&String>) -> M
     }
 }
 
-fn render_card(item: &DriftInfo, absent: &BTreeSet<&String>) -> Markup {
+fn render_card(item: &DriftInfo, absent: &BTreeSet<&String>) -> Html {
     html! {
         article {
             h3 { code { (item.path) } }

@@ -1,6 +1,6 @@
 //! The page of one entity: its state, data, pending calls and history.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{DecisionForm, EntityInfo, Page, RecordOverview, TimelineEntry};
 use syncline_base::problem::HttpProblem;
 use syncline_model::builtin::blob::BlobRef;
@@ -17,10 +17,10 @@ use crate::operations::to_problem;
 pub(super) async fn render_page(
     (backend, id): (&Backend, &EntityId),
     (overview, timeline): (&RecordOverview, &Page<TimelineEntry>),
-    (actions, offer): (&DecisionForm, &Markup),
+    (actions, offer): (&DecisionForm, &Html),
     may_decide: bool,
     booked: Option<&str>,
-) -> Result<Markup, HttpProblem> {
+) -> Result<Html, HttpProblem> {
     let entity = &overview.entity;
     // A related record may be out of reach, which must not hide this one.
     let (document, trouble) = match backend.operate.load_document(id).await {
@@ -45,11 +45,8 @@ pub(super) async fn render_page(
         (following, _) => following.unwrap_or_default(),
     };
     let values = copies::render_copies(&entity.id, &overview.copies, may_decide);
-    let balance = if overview.copies.is_empty() {
-        Markup::default()
-    } else {
-        copies::render_balance(backend, id).await
-    };
+    let balance =
+        if overview.copies.is_empty() { Html::default() } else { copies::render_balance(backend, id).await };
     let calls = super::calls::render_card(backend, id, &timeline.items, may_decide, false).await;
     Ok(html! {
         (news)
@@ -84,9 +81,9 @@ pub(super) async fn render_page(
 fn render_plain(
     overview: &RecordOverview,
     timeline: &Page<TimelineEntry>,
-    exceptions: &Markup,
-    calls: &Markup,
-) -> Markup {
+    exceptions: &Html,
+    calls: &Html,
+) -> Html {
     let entity = &overview.entity;
     html! {
         (record::render_steps(&overview.route))
@@ -105,7 +102,7 @@ fn render_plain(
     }
 }
 
-fn render_internals(entity: &EntityInfo) -> Markup {
+fn render_internals(entity: &EntityInfo) -> Html {
     html! {
         section { h2 { "Data" } article { (render_fields(&entity.fields)) } }
         (render_owners(entity))
@@ -116,7 +113,7 @@ fn render_internals(entity: &EntityInfo) -> Markup {
     }
 }
 
-fn render_files(entity: &EntityInfo) -> Markup {
+fn render_files(entity: &EntityInfo) -> Html {
     let json = entity.fields.get().as_bytes();
     let files = BlobRef::find_all(&Value::from_json(json, json.len()).unwrap_or_default());
     html! {
@@ -132,7 +129,7 @@ fn render_files(entity: &EntityInfo) -> Markup {
     }
 }
 
-fn render_owners(entity: &EntityInfo) -> Markup {
+fn render_owners(entity: &EntityInfo) -> Html {
     html! {
         @if !entity.owners.is_empty() {
             section {
@@ -153,7 +150,7 @@ fn render_owners(entity: &EntityInfo) -> Markup {
     }
 }
 
-fn render_systems(entity: &EntityInfo) -> Markup {
+fn render_systems(entity: &EntityInfo) -> Html {
     html! {
         @if !entity.systems.is_empty() {
             section {
@@ -172,7 +169,7 @@ fn render_systems(entity: &EntityInfo) -> Markup {
     }
 }
 
-fn render_pending(entity: &EntityInfo) -> Markup {
+fn render_pending(entity: &EntityInfo) -> Html {
     html! {
         @if !entity.pending.is_empty() {
             section {
@@ -192,7 +189,7 @@ fn render_pending(entity: &EntityInfo) -> Markup {
     }
 }
 
-fn render_completed_steps(entity: &EntityInfo) -> Markup {
+fn render_completed_steps(entity: &EntityInfo) -> Html {
     html! {
         @if !entity.steps.is_empty() {
             section {
@@ -208,7 +205,7 @@ fn render_completed_steps(entity: &EntityInfo) -> Markup {
     }
 }
 
-fn render_timers(entity: &EntityInfo) -> Markup {
+fn render_timers(entity: &EntityInfo) -> Html {
     let words = |words: &[String]| words.iter().map(|word| to_words(word)).collect::<Vec<_>>().join(", ");
     let lists =
         [("reached", &entity.reached), ("missed", &entity.missed), ("queued messages", &entity.waiting)];
@@ -228,7 +225,7 @@ fn render_timers(entity: &EntityInfo) -> Markup {
     }
 }
 
-pub(super) fn render_history(title: &str, entity: &EntityInfo, timeline: &Page<TimelineEntry>) -> Markup {
+pub(super) fn render_history(title: &str, entity: &EntityInfo, timeline: &Page<TimelineEntry>) -> Html {
     let path = entity_path(&entity.id);
     let first = timeline.items.first().map_or(1, |entry| entry.seq);
     let last = timeline.items.last().map_or(0, |entry| entry.seq);

@@ -9,7 +9,7 @@ use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{AuditStatus, EvidenceCheck};
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_base::problem::HttpProblem;
@@ -100,7 +100,7 @@ async fn render_page(
     visitor: &Visitor,
     backend: &Backend,
     typed: ExportInputs,
-    result: Result<Markup, HttpProblem>,
+    result: Result<Html, HttpProblem>,
 ) -> Result<HtmlPage, ErrorPage> {
     let status = backend.operate.read_audit_status().await.map_err(to_problem)?;
     let content = html! {
@@ -120,7 +120,7 @@ async fn render_page(
     })
 }
 
-fn render_exports([record, since, until, process]: ExportInputs) -> Markup {
+fn render_exports([record, since, until, process]: ExportInputs) -> Html {
     let since = since.unwrap_or_else(|| format!("{:.7}-01", SystemClock.now().to_string()));
     let [since, until] = [since, until.unwrap_or_default()].map(|day| Locale::current().format_day(&day));
     html! {
@@ -143,7 +143,7 @@ fn render_exports([record, since, until, process]: ExportInputs) -> Markup {
     }
 }
 
-fn render_checks(status: &AuditStatus) -> Markup {
+fn render_checks(status: &AuditStatus) -> Html {
     html! {
         form.card method="post" action="/evidence/verify" enctype="multipart/form-data" {
             h2.first { "Verify a file" }
@@ -169,7 +169,7 @@ fn render_checks(status: &AuditStatus) -> Markup {
     }
 }
 
-fn render_check(check: &EvidenceCheck, passed: &str) -> Markup {
+fn render_check(check: &EvidenceCheck, passed: &str) -> Html {
     html! {
         @if check.findings.is_empty() { p.done role="status" { strong { (passed) } } }
         @else {

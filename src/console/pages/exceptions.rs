@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ExceptionInfo, PROPOSED};
 
 use super::inbox::done;
@@ -13,7 +13,7 @@ use super::words::{
 use super::{approvals, decide};
 
 /// Renders one exception with its possible actions. `is_listed`: it is in a list with exceptions of other entities.
-pub(super) fn render_card(exception: &ExceptionInfo, may_decide: bool, is_listed: bool) -> Markup {
+pub(super) fn render_card(exception: &ExceptionInfo, may_decide: bool, is_listed: bool) -> Html {
     html! {
         article {
             h3 { (describe(&exception.summary)) }
@@ -53,7 +53,7 @@ fn is_hold(exception: &ExceptionInfo) -> bool {
 
 /// Renders the actions that every exception has. For a hold they follow its own choices, collapsed. `back` is the filter of the list to which a
 /// decision returns.
-pub(super) fn render_actions(exception: &ExceptionInfo, actions: &[&DecisionButton], back: &str) -> Markup {
+pub(super) fn render_actions(exception: &ExceptionInfo, actions: &[&DecisionButton], back: &str) -> Html {
     let ways = html! { @for action in actions { (render_action(exception, action, back)) } };
     html! {
         @if actions.is_empty() {}
@@ -62,7 +62,7 @@ pub(super) fn render_actions(exception: &ExceptionInfo, actions: &[&DecisionButt
     }
 }
 
-fn render_action(exception: &ExceptionInfo, action: &DecisionButton, back: &str) -> Markup {
+fn render_action(exception: &ExceptionInfo, action: &DecisionButton, back: &str) -> Html {
     html! { details.act { summary { (name_action(exception, action, action.title)) } (render_action_form(exception, action, back)) } }
 }
 
@@ -177,7 +177,7 @@ const KEEP: DecisionButton = DecisionButton {
     button: "Keep the current value",
 };
 
-fn render_action_form(exception: &ExceptionInfo, action: &DecisionButton, back: &str) -> Markup {
+fn render_action_form(exception: &ExceptionInfo, action: &DecisionButton, back: &str) -> Html {
     if let Some(form) = exception.result_form.as_ref().filter(|_| action.title == RESOLVE.title) {
         let typed = decide::SubmittedValues::new(vec![(decide::BACK.to_owned(), back.to_owned())]);
         return done::render_form(exception, form, &typed, &BTreeMap::new());
@@ -202,7 +202,7 @@ fn render_action_form(exception: &ExceptionInfo, action: &DecisionButton, back: 
 }
 
 /// Renders the field for the next state: a list if the possible states are known, else a text field.
-fn render_state_input(exception: &ExceptionInfo) -> Markup {
+fn render_state_input(exception: &ExceptionInfo) -> Html {
     html! {
         label { "State"
             @match &exception.choices {
@@ -220,7 +220,7 @@ fn render_state_input(exception: &ExceptionInfo) -> Markup {
 }
 
 /// Confirms the decision that was just sent. `reason`: why the entity is on hold again after a retry.
-pub(super) fn render_confirmation(done: &str, id: &str, reason: Option<&str>) -> Markup {
+pub(super) fn render_confirmation(done: &str, id: &str, reason: Option<&str>) -> Html {
     if done == PROPOSED {
         return html! {
             p.done role="status" {

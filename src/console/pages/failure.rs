@@ -7,7 +7,7 @@ use axum::http::request::Parts;
 use axum::http::{Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_base::guard::is_from_another_site;
 use syncline_base::problem::HttpProblem;
 
@@ -121,7 +121,7 @@ pub(crate) async fn explain(
     render(problem, visitor.as_ref(), &form).into_response()
 }
 
-fn render(problem: &HttpProblem, visitor: Option<&Visitor>, form: &Markup) -> HtmlPage {
+fn render(problem: &HttpProblem, visitor: Option<&Visitor>, form: &Html) -> HtmlPage {
     let title = match problem.status() {
         StatusCode::NOT_FOUND => "Not found",
         StatusCode::FORBIDDEN => "Not allowed",
@@ -142,7 +142,7 @@ fn render(problem: &HttpProblem, visitor: Option<&Visitor>, form: &Markup) -> Ht
 }
 
 /// Renders the submitted values as a form, so that they can be corrected and sent again.
-fn render_resend_form(path: &str, pairs: &[(String, String)]) -> Markup {
+fn render_resend_form(path: &str, pairs: &[(String, String)]) -> Html {
     let back = pairs.iter().find(|(name, _)| name == BACK).map(|(_, back)| sanitize_filter(back));
     html! {
         @if pairs.iter().any(|(name, _)| find_label(name).is_some()) { (render_entered(path, pairs)) }
@@ -158,7 +158,7 @@ fn find_label(name: &str) -> Option<String> {
 }
 
 /// Renders a form that sends `pairs` again. A confirmation is left out, because the values can be changed here.
-fn render_entered(path: &str, pairs: &[(String, String)]) -> Markup {
+fn render_entered(path: &str, pairs: &[(String, String)]) -> Html {
     let choice = pairs.iter().find(|(name, _)| name == "choice");
     html! {
         form.card method="post" action=(path) {

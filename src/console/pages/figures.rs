@@ -1,7 +1,7 @@
 //! The figures of processes, a period against the one before: the overview of all, and the page of one with its map.
 
 use axum::response::IntoResponse;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::Number;
 use syncline_api::csv;
 use syncline_api::{
@@ -120,7 +120,7 @@ pub(super) fn process_path(name: &str) -> String {
 }
 
 /// Links to the week and the month, and to the file with the same figures.
-fn render_period_links(path: &str, query: &FigureQuery) -> Markup {
+fn render_period_links(path: &str, query: &FigureQuery) -> Html {
     let is_week = query.week.is_some();
     let all = [
         ("month", query.month.as_deref()),
@@ -138,7 +138,7 @@ fn render_period_links(path: &str, query: &FigureQuery) -> Markup {
     }
 }
 
-fn describe_days(report: &FigureReport) -> Markup {
+fn describe_days(report: &FigureReport) -> Html {
     let days = |days: &DayRange| {
         html! {
             (days.first)
@@ -148,7 +148,7 @@ fn describe_days(report: &FigureReport) -> Markup {
     html! { p.quiet { (days(&report.period)) ", compared with " (days(&report.before)) " (UTC)" } }
 }
 
-fn render_card(figure: &ProcessFigure) -> Markup {
+fn render_card(figure: &ProcessFigure) -> Html {
     html! {
         li {
             (figure.title)
@@ -158,7 +158,7 @@ fn render_card(figure: &ProcessFigure) -> Markup {
     }
 }
 
-fn render_figure_table(figures: &[ProcessFigure]) -> Markup {
+fn render_figure_table(figures: &[ProcessFigure]) -> Html {
     html! {
         table.numbers {
             thead { tr { th scope="col" { "Figure" } th scope="col" { "Now" } th scope="col" { "Before" } th scope="col" { "Change" } } }
@@ -216,7 +216,7 @@ fn describe_change(figure: &ProcessFigure) -> Option<String> {
     Some(format!("{sign}{text} {unit}"))
 }
 
-fn render_as_of(map: &ProcessMap) -> Markup {
+fn render_as_of(map: &ProcessMap) -> Html {
     html! {
         p.quiet {
             @match &map.as_of { Some(at) => { "as of " (render_minute(at)) }, None => "The first count takes a few seconds." }
@@ -226,7 +226,7 @@ fn render_as_of(map: &ProcessMap) -> Markup {
 }
 
 /// Draws the steps in order, and below each the states that interrupt it. `done` is the figure at its end.
-fn draw_map(map: &ProcessMap, done: Option<&ProcessFigure>) -> Markup {
+fn draw_map(map: &ProcessMap, done: Option<&ProcessFigure>) -> Html {
     // The figure is for all ends together.
     let done = done.filter(|_| map.steps.iter().filter(|step| step.state.end).count() == 1);
     html! {
@@ -237,7 +237,7 @@ fn draw_map(map: &ProcessMap, done: Option<&ProcessFigure>) -> Markup {
     }
 }
 
-fn draw_branches(map: &ProcessMap, step: &ProcessMapStep) -> Markup {
+fn draw_branches(map: &ProcessMap, step: &ProcessMapStep) -> Html {
     // Automatic states are shown only while they have instances.
     let below: Vec<&MapState> =
         step.below.iter().filter(|state| !state.end && (state.hold || state.open > 0)).collect();
@@ -246,7 +246,7 @@ fn draw_branches(map: &ProcessMap, step: &ProcessMapStep) -> Markup {
     }
 }
 
-fn draw_state(map: &ProcessMap, state: &MapState, done: Option<&ProcessFigure>) -> Markup {
+fn draw_state(map: &ProcessMap, state: &MapState, done: Option<&ProcessFigure>) -> Html {
     let page = if state.hold { "/exceptions?kind=" } else { "/records?process=" };
     let path = format!("{page}{}&state={}", encode(&map.process), encode(&state.state));
     let class = match (state.hold, state.open) {
@@ -272,7 +272,7 @@ fn draw_state(map: &ProcessMap, state: &MapState, done: Option<&ProcessFigure>) 
 }
 
 /// Draws two bars for each day: before, and now.
-fn draw_days(days: &[DayCount]) -> Markup {
+fn draw_days(days: &[DayCount]) -> Html {
     let highest = days.iter().map(|day| day.done.max(day.before)).max().unwrap_or(0).max(1);
     let width = 30 * days.len();
     let bar = |count: u64, left: usize, class: &str| {

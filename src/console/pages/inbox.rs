@@ -9,7 +9,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::stream;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{
     EntityInfo, ExceptionQuery, Inbox, ME, NOBODY, Refusal, TriageRequest, csv_head, csv_line,
 };
@@ -110,7 +110,7 @@ async fn show_inbox(
     let news = match (done, id, booked) {
         (_, Some(id), Some(seq)) => render_booked(&backend, &to_entity(&id)?, &seq).await?,
         (Some(done), Some(id), None) => exceptions::render_confirmation(&done, &id, reason.as_deref()),
-        _ => Markup::default(),
+        _ => Html::default(),
     };
     let (address, names) = (to_address(&query), load_names(&backend, &inbox).await);
     let exception =
@@ -258,7 +258,7 @@ async fn triage(
 }
 
 /// Asks again for the assignee. The name can be kept, because people who sign in with an identity provider need not be listed.
-fn render_unknown_assignee(name: &str, known: &[String], pairs: &[(String, String)]) -> Markup {
+fn render_unknown_assignee(name: &str, known: &[String], pairs: &[(String, String)]) -> Html {
     html! {
         form.card.confirm.decide method="post" action="/exceptions/triage" {
             h1 { "Who should work on it?" }
@@ -274,6 +274,6 @@ fn render_unknown_assignee(name: &str, known: &[String], pairs: &[(String, Strin
 }
 
 /// Renders a link to the inbox with its filter.
-fn render_back_link(address: &str) -> Markup {
+fn render_back_link(address: &str) -> Html {
     html! { a href=(format!("/exceptions?{}", sanitize_filter(address))) { "Back to the inbox" } }
 }

@@ -1,13 +1,13 @@
 //! The page of sources: owner, urgency, state and message counts.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ServiceClassInfo, SourceBalance, SourceDetails};
 
 use super::backlogs;
 use super::words::render_minute;
 
 /// Renders the page.
-pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) -> Markup {
+pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) -> Html {
     html! {
         h1 { "Integrations" }
         (backlogs::render_table(sources.iter().filter_map(|source| source.intake.as_ref()).collect()))
@@ -38,7 +38,7 @@ pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) 
     }
 }
 
-fn render_sums(line: &SourceBalance) -> Markup {
+fn render_sums(line: &SourceBalance) -> Html {
     let counts = [
         line.received,
         line.applied,
@@ -62,7 +62,7 @@ fn describe_class(class: &ServiceClassInfo) -> String {
     format!("{}, {}, alerts after {}", class.latency, class.criticality, class.failure_tolerance)
 }
 
-fn render_channels(source: &SourceDetails) -> Markup {
+fn render_channels(source: &SourceDetails) -> Html {
     html! {
         @if source.sends { "webhooks" }
         @if let Some(poll) = &source.poll {
@@ -72,7 +72,7 @@ fn render_channels(source: &SourceDetails) -> Markup {
     }
 }
 
-fn render_state(source: &SourceDetails) -> Markup {
+fn render_state(source: &SourceDetails) -> Html {
     html! {
         @if let Some(backlog) = source.intake.as_ref().filter(|backlog| backlog.requests > 0) { (backlogs::render_state(backlog)) " " }
         @if let Some(poll) = &source.poll {

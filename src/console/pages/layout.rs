@@ -2,7 +2,7 @@
 
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 
 pub(super) use super::failure::ErrorPage;
 use super::live::is_live;
@@ -37,12 +37,12 @@ pub(super) fn csv_headers(disposition: &'static str) -> [(HeaderName, &'static s
 /// A rendered page with its status code.
 pub(super) struct HtmlPage {
     status: StatusCode,
-    markup: Markup,
+    markup: Html,
 }
 
 impl HtmlPage {
     /// Renders a page. `visitor` is none if nobody is signed in.
-    pub(super) fn new(title: &str, visitor: Option<&Visitor>, content: &Markup) -> Self {
+    pub(super) fn new(title: &str, visitor: Option<&Visitor>, content: &Html) -> Self {
         Self { status: StatusCode::OK, markup: render_frame(title, visitor, content) }
     }
 
@@ -58,7 +58,7 @@ impl IntoResponse for HtmlPage {
     }
 }
 
-fn render_frame(title: &str, visitor: Option<&Visitor>, content: &Markup) -> Markup {
+fn render_frame(title: &str, visitor: Option<&Visitor>, content: &Html) -> Html {
     html! {
         (DOCTYPE)
         html lang="en" data-day=[Locale::find_requested().map(Locale::day_pattern)] {
@@ -92,7 +92,7 @@ fn render_frame(title: &str, visitor: Option<&Visitor>, content: &Markup) -> Mar
     }
 }
 
-fn render_logo() -> Markup {
+fn render_logo() -> Html {
     html! {
         svg width="22" height="22" viewBox="0 0 24 24" fill="none" stroke="currentColor" stroke-width="2.6" stroke-linecap="round" aria-hidden="true" {
             path d="M2 5c4 0 5 5 10 5S18 5 22 5" {}

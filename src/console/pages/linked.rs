@@ -7,7 +7,7 @@ use axum::extract::{Form, Path};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{DecisionKind, LinkedException, MessageOutcome, PROPOSED, Refusal};
 use syncline_base::problem::{HttpProblem, WrongToken};
 use syncline_model::id::EntityId;
@@ -95,7 +95,7 @@ fn render_page(
     found: &LinkedException,
     link: &str,
     (typed, problem): (&SubmittedValues, Option<&str>),
-) -> Markup {
+) -> Html {
     let LinkedException { who, exception } = found;
     let form = exception.form.clone().unwrap_or_default();
     html! {
@@ -116,7 +116,7 @@ fn render_page(
     }
 }
 
-fn render_done(outcome: &MessageOutcome, exception: &str) -> Markup {
+fn render_done(outcome: &MessageOutcome, exception: &str) -> Html {
     let (done, id, reason) = match outcome {
         MessageOutcome { approval: Some(approval), .. } => (PROPOSED, &**approval, None),
         MessageOutcome { again: Some(again), .. } => (super::AGAIN, &*again.exception, Some(&*again.reason)),
@@ -127,7 +127,7 @@ fn render_done(outcome: &MessageOutcome, exception: &str) -> Markup {
 }
 
 /// Says what a decision has booked. If that cannot be read now, it still says that the decision is taken.
-async fn render_bookings(backend: &Backend, outcome: &MessageOutcome, exception: &str) -> Markup {
+async fn render_bookings(backend: &Backend, outcome: &MessageOutcome, exception: &str) -> Html {
     let Ok(entity) = EntityId::parse(&outcome.entity) else { return render_done(outcome, exception) };
     match backend.operate.follow_decision(&entity, outcome.seq).await {
         Ok(result) => html! { h1 { "Thank you" } (decide::render_result(&outcome.entity, &result)) },

@@ -3,7 +3,7 @@
 use axum::Router;
 use axum::extract::Form;
 use axum::routing::post;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{DeploymentReview, DeploymentStatus, EditRequest, OperateFinance, Principal};
 use syncline_base::config::Role;
@@ -49,7 +49,7 @@ pub(super) async fn submit_until_checked(
     ))
 }
 
-pub(super) fn render_waiting(review: &DeploymentReview) -> Markup {
+pub(super) fn render_waiting(review: &DeploymentReview) -> Html {
     html! {
         p.done.again role="status" {
             "The change waits" @if !review.needs.is_empty() { " for " (review.needs.join(", and ").replace('`', "")) } ". "
@@ -81,7 +81,7 @@ async fn submit(
 }
 
 /// Renders the ERP's values for the row that an exception waits for; nothing if it waits for none.
-pub(super) async fn render_offer(visitor: &Visitor, backend: &Backend, exception: &str) -> Markup {
+pub(super) async fn render_offer(visitor: &Visitor, backend: &Backend, exception: &str) -> Html {
     let Some(finance) = backend.operate.finance().filter(|_| visitor.may_decide) else { return html! {} };
     html! {
         @match finance.offer_mapping(exception).await {
@@ -108,7 +108,7 @@ pub(super) async fn render_offer(visitor: &Visitor, backend: &Backend, exception
 pub(super) async fn render_edits(
     visitor: &Visitor,
     finance: &dyn OperateFinance,
-) -> Result<Markup, HttpProblem> {
+) -> Result<Html, HttpProblem> {
     let edits = finance.list_edits().await.map_err(to_problem)?;
     Ok(html! {
         h2 { "Added in the console" }

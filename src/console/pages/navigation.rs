@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::extract::{FromRequestParts as _, Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ConnectorInfo, ConsoleStatus, KnownFault, SignInStatus};
 use syncline_base::config::Role;
 
@@ -109,7 +109,7 @@ fn count_waiting(path: &str) -> u64 {
 }
 
 /// Renders the navigation. On a small screen the button "Menu" opens it, which needs no script.
-pub(super) fn render_navigation(visitor: &Visitor) -> Markup {
+pub(super) fn render_navigation(visitor: &Visitor) -> Html {
     let render = |groups: &[(&str, &[(&str, &str)])]| {
         html! {
             @for (heading, pages) in groups {
@@ -152,7 +152,7 @@ pub(super) fn list_faults() -> Vec<KnownFault> {
 }
 
 /// Renders the banner. It is there even if empty, so that a live page can fill it.
-pub(super) fn render_banner() -> Markup {
+pub(super) fn render_banner() -> Html {
     let render = |ConsoleStatus { stopped, backlogs, faults, .. }: &ConsoleStatus| {
         html! {
             @for connector in stopped.iter().take(NAMED_MAX) { (render_stopped(connector)) }
@@ -173,7 +173,7 @@ pub(super) fn render_banner() -> Markup {
     html! { div id="stopped" { (STATUS.try_with(render).unwrap_or_default()) } }
 }
 
-fn render_stopped(connector: &ConnectorInfo) -> Markup {
+fn render_stopped(connector: &ConnectorInfo) -> Html {
     html! {
         p.down[!connector.paused] {
             span {
@@ -195,7 +195,7 @@ fn render_stopped(connector: &ConnectorInfo) -> Markup {
 /// The address of the table of backlogs.
 pub(super) const INTAKE_PATH: &str = "/integrations#intake";
 
-fn render_backlog_line(backlog: &syncline_api::BacklogInfo) -> Markup {
+fn render_backlog_line(backlog: &syncline_api::BacklogInfo) -> Html {
     html! {
         p.down {
             span {

@@ -3,7 +3,7 @@
 use axum::Router;
 use axum::response::IntoResponse;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{AgeingRow, AgeingTable, csv};
 
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
@@ -53,7 +53,7 @@ async fn export(_: Visitor, backend: Backend) -> Result<impl IntoResponse, Error
     Ok((csv_headers("attachment; filename=\"receivables.csv\""), text))
 }
 
-fn render_table(table: &AgeingTable) -> Markup {
+fn render_table(table: &AgeingTable) -> Html {
     let format = |amount: &str| Locale::current().format_money(amount, &table.currency);
     let is_zero = |amount: &str| amount.bytes().all(|byte| matches!(byte, b'0' | b'.'));
     let render = |row: &AgeingRow| {

@@ -6,7 +6,7 @@ use axum::Router;
 use axum::extract::Form;
 use axum::response::{IntoResponse, Redirect};
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 use syncline_api::{
     ComparedSystem, PermissionRequest, ReconcileRequest, Reconciliation, RecordDifference, Side,
@@ -101,7 +101,7 @@ fn render_page(
     runs: &[Reconciliation],
     done: Option<&str>,
     may: &dyn Fn(&str) -> bool,
-) -> Markup {
+) -> Html {
     let differs = compared.iter().any(|of| !of.items.is_empty());
     html! {
         div.top {
@@ -123,7 +123,7 @@ fn render_page(
 }
 
 /// Renders the newest comparison of the records of one process with one system.
-fn render_system(of: &ComparedSystem, may: bool) -> Markup {
+fn render_system(of: &ComparedSystem, may: bool) -> Html {
     let is_running = ["new", "paging", "reading", "looking", "listing", "closing"].contains(&&*of.status);
     let open = of.items.iter().filter(|item| item.state != "done").count();
     html! {
@@ -150,7 +150,7 @@ fn render_system(of: &ComparedSystem, may: bool) -> Markup {
     }
 }
 
-fn render_compare_form(of: &ComparedSystem) -> Markup {
+fn render_compare_form(of: &ComparedSystem) -> Html {
     html! {
         form method="post" action="/reconciliations/check" {
             input type="hidden" name="system" value=(of.system);
@@ -161,7 +161,7 @@ fn render_compare_form(of: &ComparedSystem) -> Markup {
 }
 
 /// Renders the records that differ, a row for each field, and the choice of a side for those that are selected.
-fn render_differences(of: &ComparedSystem, may: bool) -> Markup {
+fn render_differences(of: &ComparedSystem, may: bool) -> Html {
     let may = may && !of.sides.is_empty();
     let button = |side: Side, words: &str| {
         let value = if side == Side::Ours { "ours" } else { "theirs" };
@@ -194,14 +194,14 @@ fn render_differences(of: &ComparedSystem, may: bool) -> Markup {
     }
 }
 
-fn render_rows(of: &ComparedSystem, item: &RecordDifference, may: bool) -> Markup {
+fn render_rows(of: &ComparedSystem, item: &RecordDifference, may: bool) -> Html {
     let id = format!("{}/{}", of.process, item.key);
     let can_choose = may && item.class != "unknown" && ["open", "failed"].contains(&&*item.state);
     let absent = match &*item.class {
         "missing" => ("the record", "missing"),
         _ => ("missing", "a record"),
     };
-    let row = |place: usize, field: &str, ours: Markup, theirs: Markup| {
+    let row = |place: usize, field: &str, ours: Html, theirs: Html| {
         html! {
             tr {
                 td {
@@ -230,7 +230,7 @@ fn render_rows(of: &ComparedSystem, item: &RecordDifference, may: bool) -> Marku
     }
 }
 
-fn render_state(item: &RecordDifference) -> Markup {
+fn render_state(item: &RecordDifference) -> Html {
     html! {
         @match &*item.state {
             "working" => span.pill.now { "Being corrected" },
@@ -242,7 +242,7 @@ fn render_state(item: &RecordDifference) -> Markup {
     }
 }
 
-fn render_history(runs: &[Reconciliation]) -> Markup {
+fn render_history(runs: &[Reconciliation]) -> Html {
     html! {
         h2 { "Runs" }
         table {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 use syncline_api::{
     EntityInfo, ExceptionInfo, HeadInfo, RecordOverview, RouteStepInfo, SystemRecord, TimelineEntry,
@@ -16,7 +16,7 @@ use super::words::{
 };
 
 /// Renders the heading: where the record belongs, its id and its state.
-pub(super) fn render_heading(overview: &RecordOverview) -> Markup {
+pub(super) fn render_heading(overview: &RecordOverview) -> Html {
     let entity = &overview.entity;
     let kind = entity.id.split('/').next().unwrap_or_default();
     let (class, state) = to_pill(entity);
@@ -38,7 +38,7 @@ pub(super) fn to_pill(entity: &EntityInfo) -> (&'static str, &str) {
 }
 
 /// Renders the values that the process shows first, such as customer, total and due date.
-pub(super) fn render_head(head: &[HeadInfo]) -> Markup {
+pub(super) fn render_head(head: &[HeadInfo]) -> Html {
     html! {
         @if !head.is_empty() {
             dl.card.head { @for line in head { div {
@@ -51,7 +51,7 @@ pub(super) fn render_head(head: &[HeadInfo]) -> Markup {
 }
 
 /// Renders the steps as a line: completed, current and future ones.
-pub(super) fn render_steps(route: &[RouteStepInfo]) -> Markup {
+pub(super) fn render_steps(route: &[RouteStepInfo]) -> Html {
     let words = |step: &RouteStepInfo| match &*step.progress {
         "held" => "needs a decision",
         "stopped" => "ended here",
@@ -74,12 +74,12 @@ pub(super) fn render_steps(route: &[RouteStepInfo]) -> Markup {
 }
 
 /// Renders a time without its day, which its title has.
-fn render_time_of_day(at: &str) -> Markup {
+fn render_time_of_day(at: &str) -> Html {
     html! { time datetime=(at) title=(at) { (at.get(11..19).unwrap_or(at)) } }
 }
 
 /// Renders the open exceptions: a hold with its form, others as cards.
-pub(super) fn render_open_exceptions(exceptions: &[ExceptionInfo], may_decide: bool) -> Markup {
+pub(super) fn render_open_exceptions(exceptions: &[ExceptionInfo], may_decide: bool) -> Html {
     html! {
         @if !exceptions.is_empty() {
             section {
@@ -99,7 +99,7 @@ pub(super) fn render_open_exceptions(exceptions: &[ExceptionInfo], may_decide: b
 }
 
 /// Renders the record's counterparts in other systems.
-pub(super) fn render_systems(records: &[SystemRecord]) -> Markup {
+pub(super) fn render_systems(records: &[SystemRecord]) -> Html {
     html! {
         @if !records.is_empty() {
             section {
@@ -125,7 +125,7 @@ pub(super) fn render_systems(records: &[SystemRecord]) -> Markup {
 }
 
 /// Renders one record of the history as a sentence, with its details behind it. `before` is the state before it, if that is known.
-pub(super) fn render_history_entry(entry: &TimelineEntry, before: Option<&str>) -> Markup {
+pub(super) fn render_history_entry(entry: &TimelineEntry, before: Option<&str>) -> Html {
     let has_moved = before.is_some_and(|before| before != entry.status) && entry.verdict == "applied";
     html! {
         li {
@@ -190,7 +190,7 @@ fn read_number(result: &RawValue) -> Option<String> {
 }
 
 /// Renders the correlation id and the version, for troubleshooting.
-pub(super) fn render_origin(entity: &EntityInfo) -> Markup {
+pub(super) fn render_origin(entity: &EntityInfo) -> Html {
     html! {
         p.facts {
             span { "correlation id " a href=(super::words::flow_path(&entity.correlation_id)) { (entity.correlation_id) } }

@@ -3,7 +3,7 @@
 use axum::body::Body;
 use axum::response::IntoResponse;
 use futures::{StreamExt as _, stream};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::csv;
 use syncline_api::{ColumnValue, EntitySummary, RecordList, RecordQuery};
 use syncline_base::problem::HttpProblem;
@@ -189,7 +189,7 @@ fn title<'l>(list: &'l RecordList, record: &'l EntitySummary) -> &'l str {
     list.processes.get(kind).map_or(kind, |title| title)
 }
 
-fn render_page(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &RecordFilter) -> Markup {
+fn render_page(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &RecordFilter) -> Html {
     html! {
         div.top {
             h1 { "Records" }
@@ -216,7 +216,7 @@ fn render_page(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &Reco
     }
 }
 
-fn render_table(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &RecordFilter) -> Markup {
+fn render_table(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &RecordFilter) -> Html {
     let (shown, order) = (ColumnSet::of(rows, filter.process.is_some()), &filter.order);
     let path = RecordFilter { order: ListOrder::default(), ..filter.clone() }.path("/records", None);
     let heading = |label: &str| order.render_heading(&path, label, false);
@@ -239,7 +239,7 @@ fn render_table(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &Rec
     }
 }
 
-fn render_form(list: &RecordList, filter: &RecordFilter) -> Markup {
+fn render_form(list: &RecordList, filter: &RecordFilter) -> Html {
     let option = |value: &str, words: &str, chosen: &Option<String>| {
         html! { option value=(value) selected[chosen.as_deref() == Some(value)] { (words) } }
     };

@@ -1,7 +1,7 @@
 //! The search: finds records by any number or name.
 
 use axum::response::IntoResponse;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::csv;
 use syncline_api::{ColumnValue, FoundRecord, SearchResults};
 use syncline_base::problem::HttpProblem;
@@ -90,7 +90,7 @@ fn render_results(
     (text, order): (&str, &ListOrder),
     found: &SearchResults,
     rows: &[ListRow<FoundRecord>],
-) -> Markup {
+) -> Html {
     let (shown, path) = (ColumnSet::of(rows, false), format!("/search?q={}", encode(text)));
     let sort = order.0.as_ref().map(|sort| format!("&sort={}", encode(sort))).unwrap_or_default();
     let heading = |label: &str| order.render_heading(&path, label, false);
@@ -118,7 +118,7 @@ fn render_results(
     }
 }
 
-fn render_row((record, columns): &ListRow<FoundRecord>, shown: &ColumnSet) -> Markup {
+fn render_row((record, columns): &ListRow<FoundRecord>, shown: &ColumnSet) -> Html {
     html! {
         tr {
             td {

@@ -3,7 +3,7 @@
 use axum::Router;
 use axum::extract::Form;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{FetchReport, FetchRequest, OperateFinance, Refusal, SetupFinding};
 
@@ -52,7 +52,7 @@ async fn submit(
     render_page(&visitor, finance, &form, &result.unwrap_or_else(say)).await
 }
 
-fn render_fetched(report: &FetchReport) -> Markup {
+fn render_fetched(report: &FetchReport) -> Html {
     let counts = [
         (report.new, "new or changed"),
         (report.known, "known"),
@@ -70,7 +70,7 @@ fn render_fetched(report: &FetchReport) -> Markup {
     }
 }
 
-fn render_findings(findings: &[SetupFinding]) -> Markup {
+fn render_findings(findings: &[SetupFinding]) -> Html {
     html! {
         @if findings.is_empty() { p.done role="status" { "It has all that Syncline checks for." } }
         @for finding in findings {
@@ -87,7 +87,7 @@ async fn render_page(
     visitor: &Visitor,
     finance: &dyn OperateFinance,
     sent: &SetupForm,
-    result: &Markup,
+    result: &Html,
 ) -> Result<HtmlPage, ErrorPage> {
     let (systems, shops) = (finance.list_checked_systems(), finance.list_fetchable_sources());
     let content = html! {

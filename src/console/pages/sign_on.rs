@@ -9,7 +9,7 @@ use axum::extract::{Query, Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::Refusal;
 use syncline_base::guard::sign_on::{ATTEMPT_LASTS, SignOn, SignOnError};
@@ -35,7 +35,7 @@ pub(super) struct ReturnTo {
 }
 
 /// Returns the button for the sign-in page.
-pub(super) fn render_button(sign_on: &SignOn, to: &str) -> Markup {
+pub(super) fn render_button(sign_on: &SignOn, to: &str) -> Html {
     html! {
         p { a.button href=(format!("/login/start?to={}", encode(to))) { "Sign in with " (sign_on.title()) } }
     }

@@ -12,7 +12,7 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::routing::get;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{
     DeploymentStatus, EditRequest, LayoutProposal, LineFate, OperateFinance, ReportedLine, StatementReport,
     StatementRequest,
@@ -77,7 +77,7 @@ impl StatementForm {
     }
 
     /// Renders a form that sends the same file again.
-    fn render_again(&self, content: &Markup) -> Markup {
+    fn render_again(&self, content: &Html) -> Html {
         html! {
             @if self.file.len() > CARRIED_MAX {
                 p.quiet { "This file is too large to go on from here. Choose it again below, and import it without a preview." }
@@ -126,7 +126,7 @@ async fn try_layout(
     finance: &dyn OperateFinance,
     form: &StatementForm,
     layout: &LayoutProposal,
-) -> Result<Markup, HttpProblem> {
+) -> Result<Html, HttpProblem> {
     if !layout.list_questions().is_empty() || !layout.columns.contains_key("date") {
         return Ok(layout_form::render(form, layout, None));
     }
@@ -139,7 +139,7 @@ async fn take_step(
     visitor: &Visitor,
     finance: &dyn OperateFinance,
     form: &StatementForm,
-) -> Result<Markup, HttpProblem> {
+) -> Result<Html, HttpProblem> {
     if matches!(form.get("step"), "lines" | "layout") {
         let (layout, is_confirmed) = (layout_form::read(form), form.get("step") == "layout");
         if !is_confirmed || !layout_form::was_shown(form, &layout) {
@@ -200,7 +200,7 @@ fn name_fate(fate: LineFate, is_preview: bool) -> &'static str {
     }
 }
 
-fn render_counts(report: &StatementReport, is_preview: bool) -> Markup {
+fn render_counts(report: &StatementReport, is_preview: bool) -> Html {
     let counts = [
         (LineFate::Booked, report.booked),
         (LineFate::UnderWay, report.under_way),
@@ -226,7 +226,7 @@ fn render_counts(report: &StatementReport, is_preview: bool) -> Markup {
     }
 }
 
-fn render_lines(report: &StatementReport, is_preview: bool) -> Markup {
+fn render_lines(report: &StatementReport, is_preview: bool) -> Html {
     let locale = Locale::current();
     let render = |line: &ReportedLine| {
         let (amount, currency) = line.amount.split_once(' ').unwrap_or_default();
@@ -249,7 +249,7 @@ fn render_lines(report: &StatementReport, is_preview: bool) -> Markup {
     }
 }
 
-fn render_page(visitor: &Visitor, finance: &dyn OperateFinance, result: &Markup) -> HtmlPage {
+fn render_page(visitor: &Visitor, finance: &dyn OperateFinance, result: &Html) -> HtmlPage {
     let sources = finance.list_statement_sources();
     let content = html! {
         h1 { "Bank statements" }

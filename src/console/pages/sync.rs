@@ -6,7 +6,7 @@ use axum::Router;
 use axum::extract::Form;
 use axum::response::{IntoResponse, Redirect};
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{
     FirstSync, PermissionRequest, SYNC_COUNT_MAX, SyncDecisions, SyncPlan, SyncRow, SyncRowRecord, SyncStep,
     render_sync_csv,
@@ -89,7 +89,7 @@ async fn show(
         rows = backend.operate.list_sync_rows(&process, false).await.map_err(to_problem)?;
         rows.retain(|row| row.records.iter().all(|record| record.decision.is_empty()));
     }
-    let mut overwritten = Markup::default();
+    let mut overwritten = Html::default();
     if let Some(plan) = plan.filter(|plan| sync.status == "planned" && !plan.fields.is_empty()) {
         overwritten = render_overwritten(
             &backend.operate.list_sync_rows(&process, true).await.map_err(to_problem)?,
@@ -177,7 +177,7 @@ fn format_count(count: u64) -> String {
     format!("{}{}", if count == SYNC_COUNT_MAX { "at least " } else { "" }, group_digits(count))
 }
 
-fn render_status(sync: &FirstSync) -> Markup {
+fn render_status(sync: &FirstSync) -> Html {
     html! {
         @match &*sync.status {
             _ if !sync.has_rules => span.pill { "No match rules" },
@@ -193,7 +193,7 @@ fn render_status(sync: &FirstSync) -> Markup {
     }
 }
 
-fn render_waiting(sync: &FirstSync) -> Markup {
+fn render_waiting(sync: &FirstSync) -> Html {
     html! {
         p.facts {
             @if sync.waiting > 0 { span { "New records waiting: " (format_count(sync.waiting)) } }
@@ -205,7 +205,7 @@ fn render_waiting(sync: &FirstSync) -> Markup {
     }
 }
 
-fn render_top(title: &str, sync: &FirstSync, plan: Option<&SyncPlan>, may: bool) -> Markup {
+fn render_top(title: &str, sync: &FirstSync, plan: Option<&SyncPlan>, may: bool) -> Html {
     let path = build_path(&sync.process);
     html! {
         div.top {
@@ -227,7 +227,7 @@ fn render_top(title: &str, sync: &FirstSync, plan: Option<&SyncPlan>, may: bool)
     }
 }
 
-fn render_figures(sync: &FirstSync, plan: &SyncPlan) -> Markup {
+fn render_figures(sync: &FirstSync, plan: &SyncPlan) -> Html {
     let rules: Vec<_> = plan
         .linked_by
         .iter()
@@ -245,7 +245,7 @@ fn render_figures(sync: &FirstSync, plan: &SyncPlan) -> Markup {
     }
 }
 
-fn render_review(process: &str, row: &SyncRow, (place, count): (usize, usize), may: bool) -> Markup {
+fn render_review(process: &str, row: &SyncRow, (place, count): (usize, usize), may: bool) -> Html {
     let path = build_path(process);
     let is_pair = row.can_link && row.records.len() == 2;
     html! {
@@ -273,7 +273,7 @@ fn render_review(process: &str, row: &SyncRow, (place, count): (usize, usize), m
 }
 
 /// Renders the records of a row side by side, with the values that differ marked.
-fn render_records(process: &str, row: &SyncRow, asks: bool) -> Markup {
+fn render_records(process: &str, row: &SyncRow, asks: bool) -> Html {
     let fields: BTreeSet<_> = row.records.iter().flat_map(|record| record.values.keys()).collect();
     let name = |record: &SyncRowRecord| {
         html! {
@@ -325,7 +325,7 @@ fn render_records(process: &str, row: &SyncRow, asks: bool) -> Markup {
 }
 
 /// Renders the first of the values that the links of a plan would overwrite.
-fn render_overwritten(rows: &[SyncRow], plan: &SyncPlan) -> Markup {
+fn render_overwritten(rows: &[SyncRow], plan: &SyncPlan) -> Html {
     let linked = rows.iter().filter(|row| row.action == "link");
     let all: Vec<_> = linked.flat_map(|row| row.differing.iter().map(move |field| (row, field))).collect();
     let show = |record: &SyncRowRecord, field: &str| {
@@ -359,7 +359,7 @@ fn render_overwritten(rows: &[SyncRow], plan: &SyncPlan) -> Markup {
     }
 }
 
-fn render_plan(sync: &FirstSync, plan: &SyncPlan, may: bool) -> Markup {
+fn render_plan(sync: &FirstSync, plan: &SyncPlan, may: bool) -> Html {
     html! {
         @if !plan.fields.is_empty() {
             section {
@@ -402,7 +402,7 @@ fn render_plan(sync: &FirstSync, plan: &SyncPlan, may: bool) -> Markup {
     }
 }
 
-fn render_comparisons(sync: &FirstSync, may: bool) -> Markup {
+fn render_comparisons(sync: &FirstSync, may: bool) -> Html {
     html! {
         @if !sync.comparisons.is_empty() && (sync.status == "live" || !sync.has_rules) {
             section {
@@ -426,7 +426,7 @@ fn render_comparisons(sync: &FirstSync, may: bool) -> Markup {
     }
 }
 
-fn render_next_step(sync: &FirstSync, plan: Option<&SyncPlan>, may: bool) -> Markup {
+fn render_next_step(sync: &FirstSync, plan: Option<&SyncPlan>, may: bool) -> Html {
     let sum = |count: fn(&syncline_api::PlannedSystem) -> u64| {
         group_digits(plan.iter().flat_map(|plan| &plan.systems).map(count).sum::<u64>())
     };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::extract::Form;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{
     ApiEndInfo, ConnectorInfo, DailyBudgetInfo, PauseRequest, PermissionRequest, PollState, Principal,
@@ -189,7 +189,7 @@ fn render_page(
     systems: &[SystemStatus],
     rights: &BTreeMap<&str, SystemRights>,
     sources: &[SourceDetails],
-) -> Markup {
+) -> Html {
     let mut counts = BTreeMap::<Health, usize>::new();
     for system in systems {
         *counts.entry(Health::of(&system.connector)).or_default() += 1;
@@ -205,7 +205,7 @@ fn render_page(
     }
 }
 
-fn render_system<'s>(system: &SystemStatus, rights: SystemRights, sources: &'s [SourceDetails]) -> Markup {
+fn render_system<'s>(system: &SystemStatus, rights: SystemRights, sources: &'s [SourceDetails]) -> Html {
     let connector = &system.connector;
     let (health, is_built_in) = (Health::of(connector), [ENTITY, CONNECTION].contains(&&*connector.name));
     let queue = |source: &'s SourceDetails| Some((source, source.poll.as_ref()?));
@@ -236,7 +236,7 @@ fn render_system<'s>(system: &SystemStatus, rights: SystemRights, sources: &'s [
     }
 }
 
-fn render_warnings(system: &SystemStatus) -> Markup {
+fn render_warnings(system: &SystemStatus) -> Html {
     html! {
         @if let Some(refusal) = &system.key_refusal {
             p {
@@ -253,7 +253,7 @@ fn render_warnings(system: &SystemStatus) -> Markup {
     }
 }
 
-fn render_daily_budget(daily: &DailyBudgetInfo) -> Markup {
+fn render_daily_budget(daily: &DailyBudgetInfo) -> Html {
     let [calls, reserve, used, left] =
         [daily.calls, daily.reserve, daily.used, daily.left].map(|count| group_digits(count.into()));
     html! {
@@ -270,7 +270,7 @@ fn render_daily_budget(daily: &DailyBudgetInfo) -> Markup {
 }
 
 /// Shows a queue, topic, stream or slot that a source reads.
-fn render_waiting_messages(source: &SourceDetails, poll: &PollState) -> Markup {
+fn render_waiting_messages(source: &SourceDetails, poll: &PollState) -> Html {
     let waiting = poll.fields.get("waiting").and_then(|count| count.parse::<u64>().ok());
     let name = poll.call.split_once(": ").map_or(&*poll.call, |(_, name)| name);
     html! {
@@ -302,7 +302,7 @@ fn describe_backlog(connector: &ConnectorInfo) -> String {
 }
 
 /// Shows who has signed in to a system, with the button to sign in.
-fn render_connection(connector: &ConnectorInfo, sign_in: &SignInStatus, may_connect: bool) -> Markup {
+fn render_connection(connector: &ConnectorInfo, sign_in: &SignInStatus, may_connect: bool) -> Html {
     html! {
         p {
             @match &*sign_in.state {
@@ -324,7 +324,7 @@ fn render_connection(connector: &ConnectorInfo, sign_in: &SignInStatus, may_conn
     }
 }
 
-fn render_pause_form(connector: &ConnectorInfo) -> Markup {
+fn render_pause_form(connector: &ConnectorInfo) -> Html {
     let (path, verb) =
         if connector.paused { ("/systems/resume", "Resume") } else { ("/systems/pause", "Pause") };
     html! {

@@ -1,6 +1,6 @@
 //! The card that offers a retry on the newest version.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ExceptionInfo, ExceptionQuery, Operate, Principal, VersionOffer};
 use syncline_base::config::Role;
 
@@ -11,9 +11,9 @@ pub(super) async fn render_offer(
     (who, may_decide): (&Principal, bool),
     exception: Option<&ExceptionInfo>,
     back: &str,
-) -> Markup {
+) -> Html {
     let Some((debugging, open)) = operate.debugging().zip(exception).filter(|_| may_decide) else {
-        return Markup::default();
+        return Html::default();
     };
     let is_wanted = |offer: &VersionOffer| {
         offer.is_fixed
@@ -23,7 +23,7 @@ pub(super) async fn render_offer(
     // The page must open even if the offer cannot be computed now.
     match debugging.offer_newest(who, &open.id).await.ok().flatten().filter(is_wanted) {
         Some(offer) => render_card(operate, who, (&offer, open), &[], back).await,
-        None => Markup::default(),
+        None => Html::default(),
     }
 }
 
@@ -39,7 +39,7 @@ pub(super) async fn render_card(
     (offer, open): (&VersionOffer, &ExceptionInfo),
     changes: &[String],
     back: &str,
-) -> Markup {
+) -> Html {
     let may_retry = can_retry(offer, open) && who.1.role == Role::Admin;
     let inbox = if may_retry {
         let query = ExceptionQuery { cause: Some(offer.cause.clone()), ..ExceptionQuery::default() };
@@ -86,6 +86,6 @@ pub(super) async fn render_card(
 }
 
 /// Renders a sentence whose names are in backticks.
-pub(super) fn render_sentence(text: &str) -> Markup {
+pub(super) fn render_sentence(text: &str) -> Html {
     html! { @for (place, piece) in text.split('`').enumerate() { @if place % 2 == 1 { code { (piece) } } @else { (piece) } } }
 }

@@ -7,7 +7,7 @@ use axum::extract::{Form, FromRequestParts, Query};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{PreEscaped, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::Principal;
 use syncline_base::config::Role;
@@ -235,7 +235,7 @@ fn reload_or_sign_in(parts: &Parts, guard: &Guard) -> Response {
         return render_sign_in_page(guard, &to, None);
     }
     let content = html! {
-        (PreEscaped("<meta http-equiv=\"refresh\" content=\"0\">"))
+        (Html::from_already_escaped_const("<meta http-equiv=\"refresh\" content=\"0\">"))
         p { a href=(to) { "Continue" } }
     };
     HtmlPage::new("One moment", None, &content).into_response()

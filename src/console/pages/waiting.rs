@@ -1,12 +1,12 @@
 //! Says why a record waits for other systems.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ConnectorInfo, PendingEffectInfo};
 
 use super::words::{render_minute, to_words};
 
 /// Renders a notice for each system that has `pending` calls.
-pub(super) fn render_waits(pending: &[PendingEffectInfo], connectors: &[ConnectorInfo]) -> Markup {
+pub(super) fn render_waits(pending: &[PendingEffectInfo], connectors: &[ConnectorInfo]) -> Html {
     html! { @for system in connectors {
         @let calls: Vec<_> = pending.iter().filter(|call| call.connector == system.name).collect();
         @if let Some(slowest) = calls.iter().max_by_key(|call| call.attempts) {
@@ -26,7 +26,7 @@ fn list_steps(calls: &[&PendingEffectInfo]) -> String {
     steps.join(", ")
 }
 
-fn render_cause(system: &ConnectorInfo, call: &PendingEffectInfo) -> Markup {
+fn render_cause(system: &ConnectorInfo, call: &PendingEffectInfo) -> Html {
     let (words, time) = system.explain_wait(call);
     html! { (words) @if let Some(time) = time { (render_minute(time)) } }
 }

@@ -1,6 +1,6 @@
 //! The report of watch mode.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{CloseChecklist, Money, WatchGroup, WatchReport};
 
 use super::close::report::render_for_file;
@@ -27,7 +27,7 @@ pub(super) async fn show_report(
     Ok(HtmlPage::new("Watch report", Some(&visitor), &render_page(&report)))
 }
 
-fn render_page(report: &WatchReport) -> Markup {
+fn render_page(report: &WatchReport) -> Html {
     html! {
         div.top { h1 { "Watch report" } }
         p { "What your present integration has done differently from what Syncline would have done." }
@@ -48,7 +48,7 @@ fn render_page(report: &WatchReport) -> Markup {
     }
 }
 
-fn render_group(group: &WatchGroup) -> Markup {
+fn render_group(group: &WatchGroup) -> Html {
     let (class, label) = match &*group.verdict {
         "missing" => ("pill bad", "Missing"),
         "differs" => ("pill warn", "Different"),

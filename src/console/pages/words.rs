@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::value::RawValue;
 use syncline_model::money::MoneyAmount;
@@ -104,7 +104,7 @@ pub(super) fn encode(text: &str) -> String {
 }
 
 /// Renders a link to an entity.
-pub(super) fn render_entity_link(id: &str) -> Markup {
+pub(super) fn render_entity_link(id: &str) -> Html {
     html! { a href=(entity_path(id)) { (id) } }
 }
 
@@ -114,16 +114,16 @@ pub(super) fn flow_path(correlation_id: &str) -> String {
 }
 
 /// Renders a time of the API (RFC 3339 in UTC) to the minute.
-pub(super) fn render_minute(text: &str) -> Markup {
+pub(super) fn render_minute(text: &str) -> Html {
     render_time(text, 16)
 }
 
 /// Renders a time of the API to the second.
-pub(super) fn render_second(text: &str) -> Markup {
+pub(super) fn render_second(text: &str) -> Html {
     render_time(text, 19)
 }
 
-fn render_time(text: &str, end: usize) -> Markup {
+fn render_time(text: &str, end: usize) -> Html {
     let shown = match (text.get(..10), text.get(11..end)) {
         (Some(day), Some(clock)) if text.ends_with('Z') => {
             format!("{} {clock} UTC", Locale::current().format_day(day))
@@ -134,7 +134,7 @@ fn render_time(text: &str, end: usize) -> Markup {
 }
 
 /// Renders a JSON object as a list of fields, and other JSON as a value.
-pub(super) fn render_fields(json: &RawValue) -> Markup {
+pub(super) fn render_fields(json: &RawValue) -> Html {
     match parse_members(json) {
         Some(members) if members.is_empty() => html! { p.quiet { "None." } },
         Some(members) => list_fields(&members, NESTED_MAX),
@@ -151,18 +151,18 @@ fn parse_members(json: &RawValue) -> Option<JsonMembers<'_>> {
     serde_json::from_str(json.get()).ok()
 }
 
-fn list_fields(members: &JsonMembers<'_>, depth: usize) -> Markup {
+fn list_fields(members: &JsonMembers<'_>, depth: usize) -> Html {
     html! {
         dl.fields { @for (name, json) in members { dt { (to_words(name)) } dd { (render_nested(json, depth)) } } }
     }
 }
 
 /// Renders one value: numbers, money and days as the visitor writes them, an object as fields, a list of objects as a table.
-pub(super) fn render_value(json: &RawValue) -> Markup {
+pub(super) fn render_value(json: &RawValue) -> Html {
     render_nested(json, NESTED_MAX)
 }
 
-fn render_nested(json: &RawValue, depth: usize) -> Markup {
+fn render_nested(json: &RawValue, depth: usize) -> Html {
     if let Ok(text) = serde_json::from_str::<String>(json.get()) {
         return html! { (Locale::current().format_day(&text)) };
     }
@@ -190,7 +190,7 @@ pub(super) fn read_money(json: &RawValue) -> Option<MoneyAmount> {
     MoneyAmount::from_value(&Value::from_json(json.get().as_bytes(), BYTES_MAX).ok()?)
 }
 
-fn render_list(json: &str, depth: usize) -> Markup {
+fn render_list(json: &str, depth: usize) -> Html {
     let items: Vec<&RawValue> = serde_json::from_str(json).unwrap_or_default();
     let rows: Option<Vec<JsonMembers<'_>>> = items.iter().map(|item| parse_members(item)).collect();
     let Some(rows) = rows else {

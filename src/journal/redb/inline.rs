@@ -39,7 +39,7 @@ impl InlineLoads {
     pub(super) fn note(&self, took: Duration) {
         let took = u64::from(took.min(COUNTED_MAX).subsec_nanos());
         let add = |average| Some((average * (LOADS_AVERAGED - 1) + took) / LOADS_AVERAGED);
-        let _ = self.average.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add);
+        let _ = self.average.try_update(Ordering::Relaxed, Ordering::Relaxed, add);
     }
 }
 

@@ -16,7 +16,7 @@ use super::tables::TableName;
 use crate::{keys, rows};
 
 /// A key. Most fit into the tree's nodes: a search compares many keys, and would otherwise wait for memory at each.
-pub(super) type LayerKey = SmallVec<[u8; 64]>;
+pub(super) type LayerKey = SmallVec<u8, 64>;
 
 /// Writes to one table.
 type TableWrites = BTreeMap<LayerKey, RowWrite>;
@@ -93,12 +93,12 @@ impl Layer {
     /// Writes a value, or removes the key.
     pub(super) fn put(&mut self, name: TableName, key: &[u8], value: Option<&[u8]>) {
         let write = value.map_or(RowWrite::Remove, |value| RowWrite::Put(value.into()));
-        add_write(&mut self.tables[name as usize], LayerKey::from_slice(key), write);
+        add_write(&mut self.tables[name as usize], LayerKey::from(key), write);
     }
 
     /// Writes a value for a key that does not exist.
     pub(super) fn insert(&mut self, name: TableName, key: &[u8], value: &[u8]) {
-        add_write(&mut self.tables[name as usize], LayerKey::from_slice(key), RowWrite::Insert(value.into()));
+        add_write(&mut self.tables[name as usize], LayerKey::from(key), RowWrite::Insert(value.into()));
     }
 
     /// Adds later writes, which replace earlier ones.

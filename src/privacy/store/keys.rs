@@ -62,7 +62,7 @@ impl EntityKeys {
     pub(super) fn seal(&self, purpose: SealPurpose, seq: u64, plain: &[u8]) -> Vec<u8> {
         let position = self.locate(self.mark.generation, purpose, seq);
         let key = self.shard.tree.find(position).expect("only keys of earlier generations are destroyed");
-        let sealed = key.encrypt(&lz4_flex::compress_prepend_size(plain));
+        let sealed = key.encrypt(&lz4_flex::block::compress_prepend_size(plain));
         let address = (u128::from(self.entity.shard().0) << 120) | position;
         let length = u32::try_from(sealed.len()).expect("it is far below 4 GiB");
         [MAGIC, &address.to_be_bytes(), &length.to_be_bytes(), &sealed].concat()
@@ -77,7 +77,8 @@ impl EntityKeys {
         };
         let (position, sealed) = split().ok_or_else(|| self.refuse())?;
         let Some(key) = self.shard.tree.find(position) else { return Ok(None) };
-        let plain = key.decrypt(sealed).and_then(|block| lz4_flex::decompress_size_prepended(&block).ok());
+        let plain =
+            key.decrypt(sealed).and_then(|block| lz4_flex::block::decompress_size_prepended(&block).ok());
         plain.map(Some).ok_or_else(|| self.refuse())
     }
 

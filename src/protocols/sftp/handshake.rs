@@ -10,7 +10,7 @@ use russh::keys::{
     Algorithm, EcdsaCurve, HashAlg, PrivateKeyWithHashAlg, PublicKey, PublicKeyOrCertificate,
     decode_secret_key, parse_public_key_base64,
 };
-use russh::{MethodKind, Preferred, kex};
+use russh::{MethodKind, kex};
 use syncline_connector::protocol::SshCredentials;
 use tokio::net::TcpStream;
 
@@ -132,18 +132,14 @@ async fn connect(addresses: &[SocketAddr], host_key: &str) -> Result<Handle<Pinn
 }
 
 fn build_config(signatures: &[Algorithm]) -> Result<Arc<client::Config>, FileError> {
-    Ok(Arc::new(client::Config {
-        inactivity_timeout: Some(IDLE_MAX),
-        nodelay: true,
-        preferred: Preferred {
-            kex: KEY_EXCHANGES.into(),
-            key: signatures.to_vec().into(),
-            ..Preferred::DEFAULT
-        },
-        // The least size is that of RFC 8270. The library's own would refuse many servers.
-        gex: GexParams::new(2048, 3072, 8192).map_err(to_unsent)?,
-        ..client::Config::default()
-    }))
+    let mut config = client::Config::default();
+    config.inactivity_timeout = Some(IDLE_MAX);
+    config.nodelay = true;
+    config.preferred.kex = KEY_EXCHANGES.into();
+    config.preferred.key = signatures.to_vec().into();
+    // The least size is that of RFC 8270. The library's own would refuse many servers.
+    config.gex = GexParams::new(2048, 3072, 8192).map_err(to_unsent)?;
+    Ok(Arc::new(config))
 }
 
 async fn sign_in(handle: &mut Handle<PinnedKey>, credentials: &SshCredentials) -> Result<(), FileError> {

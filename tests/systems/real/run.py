@@ -3,7 +3,7 @@
 A third of the orders is from the last day of the month before. The node is killed, answers of the ERP are cut off, and the
 store is restored from a backup of a random moment. Exits with 0 only if all is equal to the cent, by account, tax code and month.
 
-Needs Python 3.11 with venv, Node.js 20 with npm, and a C++ compiler. Everything listens on loopback only.
+Needs Python 3.11 with venv, and Node.js 26 with npm. Everything listens on loopback only.
   SYNCLINE        the program; by default target/debug/syncline, which is built if it is missing
   SYSTEMS_DIR     where the shop and the ERP are installed; by default target/systems
   SYSTEMS_PORTS   the ports that may be used, as first-last

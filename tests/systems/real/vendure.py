@@ -101,16 +101,13 @@ class Shop:
 
     def install_packages(self) -> None:
         if not shutil.which("npm"):
-            raise Failure("Vendure needs Node.js 20 or later with npm, and a C++ compiler")
+            raise Failure("Vendure needs Node.js 26 or later with npm")
         self.home.mkdir(parents=True, exist_ok=True)
         for name in ("package.json", "package-lock.json"):
             shutil.copy(FILES / name, self.home)
-        # Only SQLite's driver needs its install script. Unoptimized, it compiles in half a minute, and no binary is downloaded.
-        env = {**os.environ, "CFLAGS": "-O0", "CXXFLAGS": "-O0", "npm_config_build_from_source": "true"}
-        for command in (["ci", "--ignore-scripts", "--no-audit", "--no-fund"], ["rebuild", "better-sqlite3"]):
-            done = subprocess.run(["npm", *command], cwd=self.home, env=env, capture_output=True, text=True)
-            if done.returncode:
-                raise Failure(f"`npm {' '.join(command)}` failed:\n{done.stderr[-3000:]}")
+        done = subprocess.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=self.home, capture_output=True, text=True)
+        if done.returncode:
+            raise Failure(f"`npm ci` failed:\n{done.stderr[-3000:]}")
 
     def start(self, port: int) -> None:
         """Starts from a fresh copy of the prepared database."""

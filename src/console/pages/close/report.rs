@@ -1,6 +1,6 @@
 //! Renders the report of a tie-out: for the close's page, for signed evidence, and as a file of its own.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use syncline_api::{
     FindingDocument, FindingGroup, FindingStanding, RowStatus, TieOutFinding, TieOutReport, TieOutRow,
 };
@@ -22,7 +22,7 @@ pub(in crate::pages) struct ReportView<'v> {
     /// Maximum number of findings under one heading, and of documents of one finding.
     pub(super) listed_max: usize,
     /// Renders what a person can do about one finding, or about all of a group.
-    pub(super) render_actions: &'v dyn Fn(&[&TieOutFinding]) -> Markup,
+    pub(super) render_actions: &'v dyn Fn(&[&TieOutFinding]) -> Html,
 }
 
 impl Default for ReportView<'_> {
@@ -42,7 +42,7 @@ pub fn render_tie_out_file(reports: &[TieOutReport]) -> String {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
                 title { (title) }
-                style { (PreEscaped(STYLES)) }
+                style { (Html::from_already_escaped_const(STYLES)) }
             }
             body { main { h1 { (title) } @for report in reports { (render_for_file(report)) } } }
         }
@@ -50,7 +50,7 @@ pub fn render_tie_out_file(reports: &[TieOutReport]) -> String {
     page.into_string()
 }
 
-pub(in crate::pages) fn render_for_file(report: &TieOutReport) -> Markup {
+pub(in crate::pages) fn render_for_file(report: &TieOutReport) -> Html {
     html! {
         section.tie {
             h2 { (name_month(&report.month)) ": " (name_tie_out(&report.ledger, &report.company)) " " (render_status(report)) }
@@ -67,7 +67,7 @@ pub(super) fn name_tie_out(ledger: &str, company: &str) -> String {
     }
 }
 
-fn render_pill(status: RowStatus, text: &str) -> Markup {
+fn render_pill(status: RowStatus, text: &str) -> Html {
     html! { span.pill.good[status.is_good()].warn[status == RowStatus::NotChecked].bad[status == RowStatus::Different] { (capitalize(text)) } }
 }
 
@@ -79,7 +79,7 @@ pub(super) fn describe_status(report: &TieOutReport) -> String {
     }
 }
 
-pub(super) fn render_status(report: &TieOutReport) -> Markup {
+pub(super) fn render_status(report: &TieOutReport) -> Html {
     render_pill(report.find_status(), &describe_status(report))
 }
 
@@ -95,7 +95,7 @@ fn format_stake(amount: &str, currency: &str) -> String {
     }
 }
 
-pub(super) fn render_report(report: &TieOutReport, view: &ReportView<'_>) -> Markup {
+pub(super) fn render_report(report: &TieOutReport, view: &ReportView<'_>) -> Html {
     let groups = report.group_findings();
     let listed: Vec<&TieOutFinding> =
         groups.iter().flat_map(|group| group.findings.iter().take(view.listed_max)).copied().collect();
@@ -120,7 +120,7 @@ pub(super) fn render_report(report: &TieOutReport, view: &ReportView<'_>) -> Mar
     }
 }
 
-fn render_row(report: &TieOutReport, row: &TieOutRow, listed: &[&TieOutFinding]) -> Markup {
+fn render_row(report: &TieOutReport, row: &TieOutRow, listed: &[&TieOutFinding]) -> Html {
     let touches = |finding: &&TieOutFinding| finding.effects.iter().any(|effect| effect.row == row.id);
     let count: u64 = report
         .findings
@@ -144,7 +144,7 @@ fn render_row(report: &TieOutReport, row: &TieOutRow, listed: &[&TieOutFinding])
     }
 }
 
-fn render_group(report: &TieOutReport, group: &FindingGroup<'_>, view: &ReportView<'_>) -> Markup {
+fn render_group(report: &TieOutReport, group: &FindingGroup<'_>, view: &ReportView<'_>) -> Html {
     let (first, shown) = (group.findings[0], &group.findings[..group.findings.len().min(view.listed_max)]);
     html! {
         details.findings open[!first.standing.to_status().is_good()] {
@@ -160,7 +160,7 @@ fn render_group(report: &TieOutReport, group: &FindingGroup<'_>, view: &ReportVi
     }
 }
 
-fn render_finding(report: &TieOutReport, finding: &TieOutFinding, view: &ReportView<'_>) -> Markup {
+fn render_finding(report: &TieOutReport, finding: &TieOutFinding, view: &ReportView<'_>) -> Html {
     let name_row = |id: &str| report.rows.iter().find(|row| row.id == id).map(|row| &*row.title);
     let rows: Vec<&str> = finding.effects.iter().filter_map(|effect| name_row(&effect.row)).collect();
     html! {
@@ -177,7 +177,7 @@ fn render_finding(report: &TieOutReport, finding: &TieOutFinding, view: &ReportV
     }
 }
 
-fn render_document(document: &FindingDocument) -> Markup {
+fn render_document(document: &FindingDocument) -> Html {
     let name = format!("{} {}", document.kind, document.number);
     html! {
         li {

@@ -2,7 +2,7 @@
 
 use axum::extract::Form;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{CloseChange, CloseChecklist, CloseTotal, SignOff, SignOffRequest};
 use syncline_base::problem::HttpProblem;
 use syncline_model::builtin::CLOSE_SIGN_OFF;
@@ -71,19 +71,14 @@ pub(super) async fn show_signed(
     Ok(HtmlPage::new("Signed figures", Some(&visitor), &content))
 }
 
-fn render_signature(signed: &SignOff) -> Markup {
+fn render_signature(signed: &SignOff) -> Html {
     html! {
         p { "Signed off by " strong { (signed.by) } ", " (render_minute(&signed.at)) }
         @if !signed.note.is_empty() { blockquote { (signed.note) } }
     }
 }
 
-pub(super) fn render_panel(
-    visitor: &Visitor,
-    backend: &Backend,
-    list: &CloseChecklist,
-    note: &str,
-) -> Markup {
+pub(super) fn render_panel(visitor: &Visitor, backend: &Backend, list: &CloseChecklist, note: &str) -> Html {
     html! {
         section.card.decide aria-label="Sign-off" {
             h2.first { "Sign-off" }
@@ -107,7 +102,7 @@ pub(super) fn render_panel(
     }
 }
 
-fn render_checks(list: &CloseChecklist) -> Markup {
+fn render_checks(list: &CloseChecklist) -> Html {
     html! {
         ul.checks {
             (super::tie_out::render_checks(list))
@@ -124,7 +119,7 @@ fn render_checks(list: &CloseChecklist) -> Markup {
     }
 }
 
-fn render_form(list: &CloseChecklist, note: &str) -> Markup {
+fn render_form(list: &CloseChecklist, note: &str) -> Html {
     let topic = list.find_note_topic();
     html! {
         form method="post" action="/close/sign" {
@@ -143,7 +138,7 @@ fn render_form(list: &CloseChecklist, note: &str) -> Markup {
     }
 }
 
-pub(super) fn render_changes(list: &CloseChecklist) -> Markup {
+pub(super) fn render_changes(list: &CloseChecklist) -> Html {
     html! {
         @if !list.changes.is_empty() { section aria-label="Changed since sign-off" {
             h2 { "Changed since sign-off" }
@@ -158,7 +153,7 @@ pub(super) fn render_changes(list: &CloseChecklist) -> Markup {
     }
 }
 
-fn render_change(month: &str, change: &CloseChange) -> Markup {
+fn render_change(month: &str, change: &CloseChange) -> Html {
     let CloseChange { of, company, currency, part, signed, now } = change;
     if part == CloseChange::UPDATED {
         let at = render_minute(now.as_deref().unwrap_or_default());

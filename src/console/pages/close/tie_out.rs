@@ -2,7 +2,7 @@
 
 use axum::extract::Form;
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{
     AcceptFindingsRequest, CloseChecklist, FindingStanding, OperateFinance, Refusal, TieOutFinding,
@@ -98,7 +98,7 @@ pub(super) async fn export_findings(
 }
 
 /// Renders the lines of the sign-off's checklist.
-pub(super) fn render_checks(list: &CloseChecklist) -> Markup {
+pub(super) fn render_checks(list: &CloseChecklist) -> Html {
     html! {
         @if list.tie_outs.is_empty() { li.warn { "The ledger was not read" } }
         @for one in &list.tie_outs {
@@ -111,7 +111,7 @@ pub(super) fn render_checks(list: &CloseChecklist) -> Markup {
     }
 }
 
-pub(super) fn render_tie_outs(visitor: &Visitor, backend: &Backend, list: &CloseChecklist) -> Markup {
+pub(super) fn render_tie_outs(visitor: &Visitor, backend: &Backend, list: &CloseChecklist) -> Html {
     let finance = find_finance(backend).ok().filter(|_| visitor.may_decide);
     let shops = finance.map(OperateFinance::list_fetchable_sources).unwrap_or_default();
     html! {
@@ -150,7 +150,7 @@ pub(super) fn render_tie_outs(visitor: &Visitor, backend: &Backend, list: &Close
 }
 
 /// Offers to read the order of an open finding again, which books what is missing, and leads to the pages that can credit or cancel.
-fn render_repairs(finding: &TieOutFinding, shops: &[(String, String)]) -> Markup {
+fn render_repairs(finding: &TieOutFinding, shops: &[(String, String)]) -> Html {
     let documents = || finding.documents.iter().filter(|_| finding.standing == FindingStanding::Open);
     let order = documents().find(|one| !one.is_booked && one.kind.ends_with("order"));
     let invoice = documents().find(|one| one.is_booked && one.kind == "invoice");
@@ -176,7 +176,7 @@ fn render_repairs(finding: &TieOutFinding, shops: &[(String, String)]) -> Markup
     }
 }
 
-fn render_actions(month: &str, findings: &[&TieOutFinding]) -> Markup {
+fn render_actions(month: &str, findings: &[&TieOutFinding]) -> Html {
     let (first, ids) =
         (findings[0], findings.iter().map(|finding| &*finding.id).collect::<Vec<_>>().join(" "));
     let hidden = html! { input type="hidden" name="month" value=(month); input type="hidden" name="findings" value=(ids); };

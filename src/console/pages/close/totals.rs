@@ -1,7 +1,7 @@
 //! The totals of a month, and the records behind each of them.
 
 use axum::response::IntoResponse;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{CloseCoverage, CloseFigure, CloseTotal};
 use syncline_base::problem::HttpProblem;
 use syncline_model::value::Value;
@@ -33,7 +33,7 @@ pub(super) fn name_figure([process, company, currency, part]: [&str; 4]) -> Stri
     format!("{}{of}{company} in {currency}: {}", name_records(process), to_words(part))
 }
 
-pub(super) fn render_coverage(coverage: &[CloseCoverage]) -> Markup {
+pub(super) fn render_coverage(coverage: &[CloseCoverage]) -> Html {
     let covered: Vec<_> =
         coverage.iter().filter(|one| one.left_out.is_none()).map(|one| pluralize(&one.process)).collect();
     html! {
@@ -51,7 +51,7 @@ pub(super) fn render_coverage(coverage: &[CloseCoverage]) -> Markup {
 }
 
 /// Renders a table for each process. With a month, each amount links to its records.
-pub(super) fn render_totals(totals: &[CloseTotal], month: Option<&str>) -> Markup {
+pub(super) fn render_totals(totals: &[CloseTotal], month: Option<&str>) -> Html {
     html! {
         @if totals.is_empty() { p.quiet { "No money was recorded in this month." } }
         @for totals in totals.chunk_by(|one, next| one.process == next.process) {
@@ -70,7 +70,7 @@ pub(super) fn render_totals(totals: &[CloseTotal], month: Option<&str>) -> Marku
     }
 }
 
-fn render_row(total: &CloseTotal, month: Option<&str>) -> Markup {
+fn render_row(total: &CloseTotal, month: Option<&str>) -> Html {
     let CloseTotal { process, company, currency, .. } = total;
     html! {
         tr {

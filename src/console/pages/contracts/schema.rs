@@ -1,6 +1,6 @@
 //! Renders a JSON Schema as a list of its members. Named types are links to their own pages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::Value;
 
 use crate::pages::words::encode;
@@ -27,11 +27,11 @@ pub(super) fn resolve<'d>(document: &'d Value, value: &'d Value) -> &'d Value {
 }
 
 /// Renders text with code in backquotes.
-pub(super) fn render_text(text: &str) -> Markup {
+pub(super) fn render_text(text: &str) -> Html {
     html! { @for (place, part) in text.split('`').enumerate() { @if place % 2 == 1 { code { (part) } } @else { (part) } } }
 }
 
-pub(super) fn render_schema(document: &Value, schema: &Value) -> Markup {
+pub(super) fn render_schema(document: &Value, schema: &Value) -> Html {
     let schema = resolve(document, schema);
     let mut list = MemberRows { document, rows: Vec::new(), is_cut: false };
     list.add_members("", schema, 0);
@@ -51,7 +51,7 @@ pub(super) fn render_schema(document: &Value, schema: &Value) -> Markup {
     }
 }
 
-pub(super) fn render_parameters(parameters: &Value) -> Markup {
+pub(super) fn render_parameters(parameters: &Value) -> Html {
     html! {
         @for (place, title) in [("path", "Path"), ("header", "Headers"), ("query", "Query")] {
             @let here = list_items(parameters).filter(|one| one["in"] == place).collect::<Vec<_>>();
@@ -70,7 +70,7 @@ pub(super) fn render_parameters(parameters: &Value) -> Markup {
 /// The members of a schema, each under its dotted path.
 struct MemberRows<'d> {
     document: &'d Value,
-    rows: Vec<Markup>,
+    rows: Vec<Html>,
     is_cut: bool,
 }
 
@@ -111,7 +111,7 @@ fn list_choices(schema: &Value) -> impl Iterator<Item = &Value> {
     ["oneOf", "anyOf", "allOf"].into_iter().flat_map(|key| list_items(&schema[key]))
 }
 
-fn render_member(name: &str, schema: &Value, is_required: bool, description: &str) -> Markup {
+fn render_member(name: &str, schema: &Value, is_required: bool, description: &str) -> Html {
     html! {
         div {
             dt { code { (name) } @if is_required { " " small { "required" } } }
@@ -121,12 +121,12 @@ fn render_member(name: &str, schema: &Value, is_required: bool, description: &st
     }
 }
 
-fn render_type(schema: &Value) -> Markup {
+fn render_type(schema: &Value) -> Html {
     if let Some(name) = find_name(schema) {
         return html! { a href={ "/api/types/" (encode(name)) } { (name) } };
     }
     let values = list_items(&schema["enum"]).chain(schema.get("const"));
-    let mut forms: Vec<Markup> = values.map(|value| html! { code { (value.to_string()) } }).collect();
+    let mut forms: Vec<Html> = values.map(|value| html! { code { (value.to_string()) } }).collect();
     if forms.is_empty() {
         let kinds = list_items(&schema["type"]).map(to_text).chain(schema["type"].as_str());
         forms.extend(kinds.map(|kind| render_kind(kind, schema)));
@@ -140,7 +140,7 @@ fn render_type(schema: &Value) -> Markup {
     }
 }
 
-fn render_kind(kind: &str, schema: &Value) -> Markup {
+fn render_kind(kind: &str, schema: &Value) -> Html {
     let values = &schema["additionalProperties"];
     match kind {
         "array" => html! { "list of " (render_type(&schema["items"])) },

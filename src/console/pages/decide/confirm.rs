@@ -1,7 +1,7 @@
 //! The question before a decision moves money, and the answer after it.
 
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{DecideRequest, DecisionForm, DecisionKind, DecisionPreview, DecisionResult};
 
 use super::{CONFIRMED, REASON, SubmittedValues};
@@ -16,7 +16,7 @@ pub(in crate::pages) enum NextStep {
     /// Take the decision.
     Take(DecideRequest),
     /// Show this question.
-    Ask(Markup),
+    Ask(Html),
     /// Show the form again, with this status and problem.
     Return(StatusCode, Option<String>),
 }
@@ -44,7 +44,7 @@ pub(in crate::pages) async fn review(
     }
 }
 
-fn render_question(preview: &DecisionPreview, caption: &str, typed: &SubmittedValues, path: &str) -> Markup {
+fn render_question(preview: &DecisionPreview, caption: &str, typed: &SubmittedValues, path: &str) -> Html {
     let amount = preview.amount.as_ref().map(|amount| format!(" · {}", money(amount))).unwrap_or_default();
     let question = html! {
         p.sentence { (localize(&preview.text)) }
@@ -57,9 +57,9 @@ fn render_question(preview: &DecisionPreview, caption: &str, typed: &SubmittedVa
 pub(in crate::pages) fn render_confirm_form<'p>(
     path: &str,
     pairs: impl Iterator<Item = (&'p str, &'p str)>,
-    question: &Markup,
+    question: &Html,
     button: &str,
-) -> Markup {
+) -> Html {
     html! {
         form.card.confirm method="post" action=(path) {
             h1 { "Please confirm" }
@@ -75,7 +75,7 @@ pub(in crate::pages) fn render_confirm_form<'p>(
 }
 
 /// Says what a decision about `entity` has booked, and what it still waits for.
-pub(in crate::pages) fn render_result(entity: &str, result: &DecisionResult) -> Markup {
+pub(in crate::pages) fn render_result(entity: &str, result: &DecisionResult) -> Html {
     let is_open = result.again.is_some() || !result.waiting_for.is_empty();
     html! {
         p.done.again[is_open] role="status" {

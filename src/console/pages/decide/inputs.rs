@@ -1,6 +1,6 @@
 //! The inputs of a choice's form, each with its hint and its problem.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{InputField, InputItem, InputOption};
 
 use super::submitted::to_text;
@@ -9,13 +9,13 @@ use crate::pages::locale::{Locale, localize};
 use crate::pages::words::read_money;
 
 /// Renders the input for a value that a choice asks for.
-pub(super) fn render_ask(ask: &InputField, typed: &SubmittedValues) -> Markup {
+pub(super) fn render_ask(ask: &InputField, typed: &SubmittedValues) -> Html {
     let name = format!("{ASK}{}", ask.path);
     html! { label { (render_label(ask)) (render_input(ask, &name, typed.get(&name), typed)) (render_help(ask)) } }
 }
 
 /// Renders the inputs for one field: one, or a row for each element of a list.
-pub(super) fn render_corrections(field: &InputField, typed: &SubmittedValues) -> Markup {
+pub(super) fn render_corrections(field: &InputField, typed: &SubmittedValues) -> Html {
     html! {
         @match &field.items[..] {
             [] => {}
@@ -37,18 +37,18 @@ pub(super) fn render_corrections(field: &InputField, typed: &SubmittedValues) ->
     }
 }
 
-fn render_label(field: &InputField) -> Markup {
+fn render_label(field: &InputField) -> Html {
     html! { (field.label) @if !field.currency.is_empty() { " in " (field.currency) } }
 }
 
-fn render_help(field: &InputField) -> Markup {
+fn render_help(field: &InputField) -> Html {
     html! {
         @if !field.max.is_empty() { small { "At most " (Locale::current().format_money(&field.max, &field.currency)) ". " } }
         @if !field.help.is_empty() { small { (field.help) } }
     }
 }
 
-fn render_correction(field: &InputField, item: &InputItem, typed: &SubmittedValues) -> Markup {
+fn render_correction(field: &InputField, item: &InputItem, typed: &SubmittedValues) -> Html {
     let locale = Locale::current();
     let current = match read_money(&item.value) {
         _ if item.masked => String::new(),
@@ -69,7 +69,7 @@ fn render_correction(field: &InputField, item: &InputItem, typed: &SubmittedValu
     }
 }
 
-fn render_input(field: &InputField, name: &str, value: &str, typed: &SubmittedValues) -> Markup {
+fn render_input(field: &InputField, name: &str, value: &str, typed: &SubmittedValues) -> Html {
     let (is_required, problem) = (name.starts_with(ASK), typed.problem(name));
     let options = |options: &[(String, String)]| {
         let is_known = options.iter().any(|(known, _)| known == value);

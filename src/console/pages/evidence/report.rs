@@ -1,6 +1,6 @@
 //! The readable report within signed evidence: one HTML file, without scripts or links to a server.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use syncline_api::{EvidenceEntry, EvidenceManifest, EvidenceRecord, PersonActivity, TieOutReport};
 
 use crate::pages::changes::{render_action, render_amount};
@@ -34,7 +34,7 @@ pub fn render_evidence_part(
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
                 title { (manifest.title) }
-                style { (PreEscaped(STYLES)) }
+                style { (Html::from_already_escaped_const(STYLES)) }
             }
             body { main {
                 h1 { (manifest.title) }
@@ -57,7 +57,7 @@ pub fn render_evidence_part(
     page.into_string()
 }
 
-fn render_actions(actions: &[&PersonActivity]) -> Markup {
+fn render_actions(actions: &[&PersonActivity]) -> Html {
     html! {
         h2 { "What people did" }
         table {
@@ -74,7 +74,7 @@ fn render_actions(actions: &[&PersonActivity]) -> Markup {
     }
 }
 
-fn render_record(record: &EvidenceRecord) -> Markup {
+fn render_record(record: &EvidenceRecord) -> Html {
     html! {
         h2 { (record.id) }
         dl {
@@ -95,7 +95,7 @@ fn render_record(record: &EvidenceRecord) -> Markup {
     }
 }
 
-fn render_entry(EvidenceEntry { entry, .. }: &EvidenceEntry) -> Markup {
+fn render_entry(EvidenceEntry { entry, .. }: &EvidenceEntry) -> Html {
     html! {
         tr {
             td { "#" (entry.seq) div.quiet { (render_second(&entry.at)) } }

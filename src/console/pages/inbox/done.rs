@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::extract::Form;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{ExceptionInfo, InterventionRequest, PROPOSED, ResultFormInfo, ResultInput, to_raw_json};
 use syncline_base::problem::HttpProblem;
 use syncline_model::money::find_decimals;
@@ -140,7 +140,7 @@ pub(in crate::pages) fn render_form(
     form: &ResultFormInfo,
     typed: &SubmittedValues,
     problems: &InputProblems,
-) -> Markup {
+) -> Html {
     let currency = exception.amount.as_ref().map_or("", |amount| &amount.currency);
     let render = |input: &ResultInput| {
         let name = format!("{CURRENCY}{}", input.path);
@@ -185,7 +185,7 @@ fn render_input(
     is_required: bool,
     typed: &SubmittedValues,
     problem: Option<&String>,
-) -> Markup {
+) -> Html {
     let name = format!("{ASK}{}", input.path);
     html! {
         label {

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{CauseGroup, ExceptionInfo, ExceptionQuery, FailedCall, Inbox, ME, NOBODY, TriageInfo};
 
 use super::format::{
@@ -30,7 +30,7 @@ fn inbox_path(query: &ExceptionQuery) -> String {
 }
 
 /// Renders the head of the list: sums, views and filter.
-pub(super) fn render_head(inbox: &Inbox, query: &ExceptionQuery, address: &str) -> Markup {
+pub(super) fn render_head(inbox: &Inbox, query: &ExceptionQuery, address: &str) -> Html {
     html! {
         div.top {
             h1 { "Inbox" }
@@ -46,7 +46,7 @@ pub(super) fn render_head(inbox: &Inbox, query: &ExceptionQuery, address: &str) 
     }
 }
 
-fn render_views(inbox: &Inbox, query: &ExceptionQuery) -> Markup {
+fn render_views(inbox: &Inbox, query: &ExceptionQuery) -> Html {
     let (assignee, snoozed) = (query.assignee.as_deref(), query.snoozed.as_deref());
     let views = [
         ("Everyone", None, None, inbox.views.all),
@@ -70,7 +70,7 @@ fn render_views(inbox: &Inbox, query: &ExceptionQuery) -> Markup {
 }
 
 /// Renders the parts of the filter, each with a link that removes it.
-fn render_chips(query: &ExceptionQuery) -> Markup {
+fn render_chips(query: &ExceptionQuery) -> Html {
     let names = [
         ("owner", "Owner"),
         ("kind", "Process"),
@@ -110,7 +110,7 @@ fn render_chips(query: &ExceptionQuery) -> Markup {
     }
 }
 
-fn render_filter(inbox: &Inbox, query: &ExceptionQuery) -> Markup {
+fn render_filter(inbox: &Inbox, query: &ExceptionQuery) -> Html {
     let options = |label: &str, name: &str, chosen: Option<&str>, all: Vec<(String, String)>| {
         html! {
             label { (label)
@@ -159,7 +159,7 @@ pub(super) fn render_list(
     visitor: &Visitor,
     place: (&str, Option<&str>),
     names: &HashMap<String, String>,
-) -> Markup {
+) -> Html {
     if inbox.groups.is_empty() {
         return render_empty(query);
     }
@@ -182,7 +182,7 @@ pub(super) fn render_list(
     }
 }
 
-fn render_empty(query: &ExceptionQuery) -> Markup {
+fn render_empty(query: &ExceptionQuery) -> Html {
     let is_filtered = !query.to_pairs().is_empty();
     html! {
         p.empty {
@@ -203,7 +203,7 @@ fn render_rows(
     may_decide: bool,
     (address, open): (&str, Option<&str>),
     names: &HashMap<String, String>,
-) -> Markup {
+) -> Html {
     let of_group = ExceptionQuery { cause: Some(group.key.clone()), ..query.clone() };
     let title = if group.title.is_empty() { &group.cause } else { &group.title };
     let shown = group.items.len() as u64;
@@ -257,7 +257,7 @@ fn render_row(
     path: &str,
     is_open: bool,
     (may_decide, now): (bool, &str),
-) -> Markup {
+) -> Html {
     let (_, key) = exception.entity.split_once('/').unwrap_or(("", &exception.entity));
     let triage = exception.triage.clone().unwrap_or_default();
     html! {
@@ -283,7 +283,7 @@ fn render_row(
 }
 
 /// Renders tags, the end of a snooze and the number of comments.
-pub(super) fn render_marks(triage: &TriageInfo) -> Markup {
+pub(super) fn render_marks(triage: &TriageInfo) -> Html {
     html! {
         @for tag in &triage.tags { " " a.tag href=(format!("/exceptions?tag={}", encode(tag))) { (tag) } }
         @if let Some(until) = &triage.snoozed_until { " " span.quiet { "snoozed until " (render_minute(until)) } }
@@ -296,7 +296,7 @@ pub(super) fn render_marks(triage: &TriageInfo) -> Markup {
 }
 
 /// Renders the actions for the selected exceptions.
-fn render_actions(visitor: &Visitor) -> Markup {
+fn render_actions(visitor: &Visitor) -> Html {
     html! {
         fieldset.actions {
             legend { "With the selected" }
@@ -308,7 +308,7 @@ fn render_actions(visitor: &Visitor) -> Markup {
 }
 
 /// Renders the inputs for assignee, snooze, tags and a comment, with their buttons.
-pub(super) fn render_triage_fields(visitor: &Visitor, known: &TriageInfo) -> Markup {
+pub(super) fn render_triage_fields(visitor: &Visitor, known: &TriageInfo) -> Html {
     html! {
         label { "Assignee" input name="assignee" maxlength="80" autocomplete="off" data-key="a" placeholder=(if known.assignee.is_empty() { "Nobody" } else { &*known.assignee }); }
         label { "Snooze" select name="snooze" data-key="h" {

@@ -4,7 +4,7 @@ mod decision;
 
 use axum::extract::Form;
 use futures::{StreamExt as _, stream};
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{DecisionChoice, ExceptionInfo, InputField};
 use syncline_base::problem::HttpProblem;
 
@@ -109,7 +109,7 @@ fn render_with(
     visitor: &Visitor,
     members: &[ChosenException],
     typed: &SubmittedValues,
-    news: &Markup,
+    news: &Html,
 ) -> HtmlPage {
     let content = html! {
         link rel="stylesheet" href="/inbox.css";
@@ -152,7 +152,7 @@ fn list_plain_ways(members: &[ChosenException]) -> Vec<&'static str> {
 }
 
 /// Renders the form of one choice, with one button, so that Enter cannot take another. The others are behind a form of their own.
-fn render_form(members: &[ChosenException], typed: &SubmittedValues) -> Markup {
+fn render_form(members: &[ChosenException], typed: &SubmittedValues) -> Html {
     let choices = find_common_choices(members);
     let names: Vec<&str> = if choices.is_empty() {
         list_plain_ways(members)
@@ -208,7 +208,7 @@ fn render_form(members: &[ChosenException], typed: &SubmittedValues) -> Markup {
     }
 }
 
-fn render_row(ChosenException { exception, seen }: &ChosenException) -> Markup {
+fn render_row(ChosenException { exception, seen }: &ChosenException) -> Html {
     let (_, key) = exception.entity.split_once('/').unwrap_or(("", &exception.entity));
     html! {
         tr {
@@ -225,7 +225,7 @@ fn render_input(
     (as_text, as_json): (&str, &str),
     nothing: &str,
     typed: &SubmittedValues,
-) -> Markup {
+) -> Html {
     let options: Vec<(&str, &str)> = match &*field.kind {
         _ if !field.choices.is_empty() => {
             field.choices.iter().map(|option| (option.value.get(), &*option.label)).collect()

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use axum::extract::Form;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{CauseGroup, ExceptionInfo, ExceptionQuery};
 use syncline_base::problem::HttpProblem;
@@ -65,7 +65,7 @@ pub(super) async fn show(
     Ok(HtmlPage::new("Messages", Some(&visitor), &content))
 }
 
-fn render_row(group: &CauseGroup, now: &str, may_decide: bool) -> Markup {
+fn render_row(group: &CauseGroup, now: &str, may_decide: bool) -> Html {
     let senders: BTreeSet<String> = group.items.iter().filter_map(describe_sender).collect();
     let is_part = usize::try_from(group.count).is_ok_and(|count| count > MANY_MAX);
     html! {

@@ -1,6 +1,6 @@
 //! The panel beside the list: one exception with its form, its triage, and how far its record has come.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{EntityInfo, ExceptionInfo};
 
 use super::format::describe;
@@ -16,10 +16,10 @@ use crate::pages::words::{
 /// Renders the panel of the exception `id`. `offer` is that of a newer version, and `address` the filter of the page.
 pub(super) fn render_panel(
     entity: &EntityInfo,
-    (id, offer): (&str, &Markup),
+    (id, offer): (&str, &Html),
     visitor: &Visitor,
     address: &str,
-) -> Markup {
+) -> Html {
     let open = entity.exceptions.iter().find(|exception| exception.id == id);
     html! {
         aside.card.detail id="open" tabindex="-1" aria-label=(entity.id) {
@@ -34,10 +34,10 @@ pub(super) fn render_panel(
 
 fn render_content(
     entity: &EntityInfo,
-    (exception, offer): (&ExceptionInfo, &Markup),
+    (exception, offer): (&ExceptionInfo, &Html),
     visitor: &Visitor,
     address: &str,
-) -> Markup {
+) -> Html {
     let typed = SubmittedValues::new(vec![(BACK.to_owned(), address.to_owned())]);
     let triage = exception.triage.clone().unwrap_or_default();
     html! {
@@ -84,7 +84,7 @@ fn return_address(id: &str, address: &str) -> String {
 }
 
 /// Renders the steps that are done, and those that wait for another system.
-fn render_progress(entity: &EntityInfo) -> Markup {
+fn render_progress(entity: &EntityInfo) -> Html {
     html! {
         @if !entity.steps.is_empty() || !entity.pending.is_empty() {
             section {

@@ -1,6 +1,6 @@
 //! The form in which a person answers a proposal's questions, sees the signed lines, and confirms the layout that gave them.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use syncline_api::{LayoutProposal, StatementReport};
 
 use super::super::locale::localize;
@@ -113,12 +113,12 @@ fn render_select<'o>(
     name: &str,
     chosen: &str,
     options: impl IntoIterator<Item = (&'o str, &'o str)>,
-) -> Markup {
+) -> Html {
     html! { label { (label) select name=(name) { @for (value, text) in options { option value=(value) selected[value == chosen] { (text) } } } } }
 }
 
 /// Renders the lines that a layout gives, with their totals and the button that saves it.
-fn render_result(report: &StatementReport) -> Markup {
+fn render_result(report: &StatementReport) -> Html {
     let (totals, notes): (Vec<_>, Vec<_>) = report.notes.iter().partition(|note| note.starts_with("Money "));
     html! {
         h2 { "The lines that this layout gives" }
@@ -134,7 +134,7 @@ fn render_result(report: &StatementReport) -> Markup {
 }
 
 /// Renders a choice of meanings for each word that the proposal has under these roles.
-fn render_meanings(layout: &LayoutProposal, roles: &[(&str, &[(&str, &str)])]) -> Markup {
+fn render_meanings(layout: &LayoutProposal, roles: &[(&str, &[(&str, &str)])]) -> Html {
     html! {
         @for (role, meanings) in roles {
             @for (place, (word, meaning)) in layout.words.get(*role).into_iter().flatten().enumerate() {
@@ -145,7 +145,7 @@ fn render_meanings(layout: &LayoutProposal, roles: &[(&str, &[(&str, &str)])]) -
     }
 }
 
-fn render_directions(layout: &LayoutProposal) -> Markup {
+fn render_directions(layout: &LayoutProposal) -> Html {
     let list = |meaning: &str| {
         let words = layout.words.get("direction").into_iter().flatten().filter(|(_, own)| *own == meaning);
         words
@@ -172,7 +172,7 @@ pub(super) fn render(
     form: &StatementForm,
     layout: &LayoutProposal,
     report: Option<&StatementReport>,
-) -> Markup {
+) -> Html {
     let render_roles = |roles: &[(&str, &str)]| {
         html! {
             @for (role, label) in roles {

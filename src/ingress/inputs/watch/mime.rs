@@ -6,11 +6,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use mail_parser::decoders::base64::base64_decode;
-use mail_parser::decoders::charsets::map::charset_decoder;
+use mail_parser::decoders::charsets::charset_decoder;
 use mail_parser::decoders::html::html_to_text;
-use mail_parser::decoders::quoted_printable::quoted_printable_decode;
-use mail_parser::{Addr, Address, ContentType, Message, MessageParser, MimeHeaders};
+use mail_parser::{AddressList, Encoding, Message, MessageParser};
 use sha2::{Digest as _, Sha256};
 use syncline_formats::content::{ContentKind, trim_start};
 use syncline_model::builtin::blob::Blob;
@@ -74,11 +72,11 @@ impl ReceivedMail {
             return Err("it is empty, or the server does not hand it out".to_owned());
         }
         let (head, body) = split_head(raw)?;
-        let mail = parse_head(head).filter(|mail| mail.header("from").is_some());
+        let mail = parse_head(head).filter(|mail| mail.headers().contains("from"));
         let mail = mail.ok_or("it is no mail: it has no `From`")?;
         let mut content = MailContent::default();
         content.add_part(raw, 0)?;
-        let headers = list_headers(&mail, head);
+        let headers = list_headers(&mail);
         let from = find_sender(&mail, &headers);
         let results = headers.iter().find(|(name, _)| name == "authentication-results");
         let is_authenticated = results.is_some_and(|(_, results)| has_dmarc_pass(results, &from));
@@ -93,7 +91,7 @@ impl ReceivedMail {
         let text = if content.texts.is_empty() { html_to_text(&html) } else { content.texts.join("\n") };
         let date =
             mail.date().filter(|date| date.is_valid()).map(|date| Timestamp(date.to_timestamp() * 1000));
-        let name = mail.from().and_then(Address::first).and_then(Addr::name);
+        let name = mail.from().and_then(|from| from.first()?.name());
         let data = Value::map([
             ("id", Value::from(&*id)),
             ("message_id", mail.message_id().unwrap_or_default().into()),
@@ -118,10 +116,11 @@ impl ReceivedMail {
 pub(super) fn summarize(raw: &[u8]) -> Value {
     let mail = split_head(raw).ok().and_then(|(head, _)| parse_head(head));
     let Some(mail) = mail else { return Value::Null };
+    let date = mail.headers().get("date").map(|date| date.raw_value()).unwrap_or_default();
     Value::map([
         ("from", list_addresses(mail.from())),
         ("subject", mail.subject().unwrap_or_default().into()),
-        ("date", mail.header_raw("date").unwrap_or_default().trim().into()),
+        ("date", String::from_utf8_lossy(date).trim().into()),
     ])
 }
 
@@ -166,7 +165,7 @@ impl MailContent {
         let (head, body) = split_head(raw)?;
         let headers = parse_head(head);
         let headers = headers.as_ref().map(Message::root_part);
-        let declared = headers.and_then(MimeHeaders::content_type);
+        let declared = headers.and_then(|part| part.content_type());
         let media_type = declared.map_or_else(
             || "text/plain".to_owned(),
             |kind| format!("{}/{}", kind.ctype(), kind.subtype().unwrap_or_default()).to_ascii_lowercase(),
@@ -177,11 +176,11 @@ impl MailContent {
             let parts = parts.ok_or("its parts are damaged, or its end is missing")?;
             return parts.into_iter().try_for_each(|part| self.add_part(part, depth + 1));
         }
-        let content = decode(body, headers.and_then(MimeHeaders::content_transfer_encoding))?;
-        let name = headers.and_then(MimeHeaders::attachment_name);
+        let content = decode(body, headers.and_then(|part| part.content_transfer_encoding()))?;
+        let name = headers.and_then(|part| part.attachment_name());
         let is_file = name.is_some()
             || ContentKind::detect(&content) == ContentKind::Pdf
-            || headers.and_then(MimeHeaders::content_disposition).is_some_and(ContentType::is_attachment);
+            || headers.and_then(|part| part.content_disposition()).is_some_and(|it| it.is_attachment());
         let to_text = || match attribute("charset").and_then(|name| charset_decoder(name.as_bytes())) {
             Some(convert) => convert(&content),
             None => String::from_utf8_lossy(&content).into_owned(),
@@ -253,27 +252,31 @@ fn split_parts<'b>(body: &'b [u8], boundary: &str) -> Option<Vec<&'b [u8]>> {
 
 fn decode<'b>(body: &'b [u8], encoding: Option<&str>) -> Result<Cow<'b, [u8]>, String> {
     match encoding.map(|encoding| encoding.trim().to_ascii_lowercase()).as_deref() {
-        Some("base64") => {
-            base64_decode(body).map(Cow::Owned).ok_or_else(|| "a part is not Base64".to_owned())
-        }
+        Some("base64") => match Encoding::Base64.decode_checked(body) {
+            (_, true) => Err("a part is not Base64".to_owned()),
+            (content, false) => Ok(content),
+        },
         // Some programs declare it for text that they have not encoded.
-        Some("quoted-printable") => Ok(quoted_printable_decode(body).map_or(Cow::Borrowed(body), Cow::Owned)),
+        Some("quoted-printable") => match Encoding::QuotedPrintable.decode_checked(body) {
+            (_, true) => Ok(Cow::Borrowed(body)),
+            (content, false) => Ok(content),
+        },
         _ => Ok(Cow::Borrowed(body)),
     }
 }
 
 /// Lists the headers from the top: each name in lower case, each value as written but on one line.
-fn list_headers(mail: &Message<'_>, head: &[u8]) -> Vec<(String, String)> {
+fn list_headers(mail: &Message<'_>) -> Vec<(String, String)> {
     let headers = mail.headers().iter().map(|header| {
-        let value = head.get(header.offset_start as usize..header.offset_end as usize).unwrap_or_default();
-        let value = String::from_utf8_lossy(value).split_whitespace().collect::<Vec<_>>().join(" ");
-        (header.name.as_str().to_ascii_lowercase(), value)
+        let value =
+            String::from_utf8_lossy(header.raw_value()).split_whitespace().collect::<Vec<_>>().join(" ");
+        (header.name().as_str().to_ascii_lowercase(), value)
     });
     headers.collect()
 }
 
-fn list_addresses(addresses: Option<&Address<'_>>) -> Value {
-    let addresses = addresses.into_iter().flat_map(Address::iter).filter_map(Addr::address);
+fn list_addresses(addresses: Option<AddressList<'_>>) -> Value {
+    let addresses = addresses.into_iter().flat_map(|all| all.mailboxes()).filter_map(|one| one.address());
     Value::list(addresses.map(|address| Value::from(address.to_ascii_lowercase())))
 }
 
@@ -369,6 +372,14 @@ mod tests {
     fn the_name_of_an_attachment_is_no_path_and_adds_no_line_to_a_log() {
         assert_eq!(["../a\\b\r\n.pdf", ".."].map(sanitize_name), ["_a_b__.pdf", "attachment"]);
         assert_eq!(sanitize_name(&format!("{}.json", "ä".repeat(500))), format!("{}.json", "ä".repeat(97)));
+    }
+
+    #[test]
+    fn damaged_base64_is_refused_and_text_that_was_not_encoded_stays() {
+        assert_eq!(decode(b"aGVs\r\nbG8=\r\n", Some("Base64")).unwrap(), &b"hello"[..]);
+        assert!(decode(b"aGVs*bG8=", Some("base64")).is_err());
+        assert_eq!(decode(b"M=C3=A4rz", Some("quoted-printable")).unwrap(), "März".as_bytes());
+        assert_eq!(decode(b"<a b=\"=41\"/>", Some("quoted-printable")).unwrap(), &b"<a b=\"=41\"/>"[..]);
     }
 
     #[test]

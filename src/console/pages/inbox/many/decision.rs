@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::extract::Form;
 use axum::http::StatusCode;
 use futures::{StreamExt as _, stream};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 use syncline_api::{
     DecideRequest, DecisionKind, DecisionPreview, InputField, InterventionRequest, MessageOutcome, Money,
@@ -289,7 +289,7 @@ fn read_values(
 }
 
 /// Renders exceptions, each with a reason.
-fn render_problems(title: &str, all: &[(String, String)]) -> Markup {
+fn render_problems(title: &str, all: &[(String, String)]) -> Html {
     html! {
         @if !all.is_empty() {
             section.card {
@@ -336,7 +336,7 @@ impl BulkResults {
         format!("{decided} decided{fates}{refused}")
     }
 
-    fn render(&self, back: &str) -> Markup {
+    fn render(&self, back: &str) -> Html {
         let is_done = self.again.is_empty() && self.refused.is_empty();
         html! {
             h1 { "Decided" }
