@@ -50,7 +50,7 @@ pub const SOURCE_BYTES_MAX: usize = 4096;
 /// Maximum nesting depth of an expression.
 pub const DEPTH_MAX: u16 = 48;
 /// Maximum depth of the tree that an expression becomes, with chains such as `1 + 1 + 1`. Every level uses some stack.
-const NESTED_MAX: usize = 200;
+const NESTED_MAX: u16 = 200;
 /// Maximum depth of nested loops.
 pub const LOOPS_MAX: usize = 2;
 /// Maximum length of a list that a loop iterates over.
@@ -214,7 +214,7 @@ impl Names {
 
     /// Adds a name for each item of a list.
     pub(crate) fn add_item(&self, name: &str, list: Option<&Expr>) -> Self {
-        self.and(name).with_known(name, list.map(|list| list.0.known.to_item()).unwrap_or_default())
+        self.and(name).with_known(name, list.map_or_default(|list| list.0.known.to_item()))
     }
 
     /// Declares the type of a path, and so those of its members.
@@ -454,8 +454,7 @@ impl Expr {
         let is_read = self.0.references.iter().any(|path| path[0] == variable);
         let Some((names, tables)) = self.0.context.as_deref().filter(|_| is_read) else { return Vec::new() };
         let names = names.clone().with_known(variable, KnownType::from_declared(kind, false));
-        let mut found =
-            compile::compile(self.source(), &names, tables).map(|typed| typed.slips).unwrap_or_default();
+        let mut found = compile::compile(self.source(), &names, tables).map_or_default(|typed| typed.slips);
         found.retain(|lint| !self.0.slips.contains(lint));
         found
     }

@@ -1,13 +1,14 @@
 //! Measures how deeply an expression is nested, before it is parsed.
 //!
-//! The parser's own limit does not count chains: `1+1+1+…` is a sum within a sum within a sum. A few thousand of them would exhaust the stack.
+//! The parser has one limit for brackets and for chains: `1+1+1+…` is a sum within a sum within a sum. A bracket takes far more of its stack,
+//! so each has a limit of its own here.
 
-/// Returns the depth of the tree that `source` becomes, or a little more. O(bytes).
-pub(super) fn measure_depth(source: &str) -> usize {
+/// Returns the depth of the tree that `source` becomes, or a little more, and that of its brackets alone. O(bytes).
+pub(super) fn measure_depth(source: &str) -> (usize, usize) {
     // For each open bracket, the depth of its deepest part and that of the current one.
     let mut open = vec![(0_usize, 0_usize)];
     let mut rest = source;
-    let mut before = ' ';
+    let (mut before, mut brackets) = (' ', 0);
     while let Some(next) = rest.chars().next() {
         rest = &rest[next.len_utf8()..];
         let is_within = open.len() > 1;
@@ -39,9 +40,9 @@ pub(super) fn measure_depth(source: &str) -> usize {
             '+' | '-' | '*' | '/' | '%' | '.' | '<' | '>' | '=' => *current += 1,
             _ => {}
         }
-        before = next;
+        (before, brackets) = (next, brackets.max(open.len() - 1));
     }
-    open.into_iter().map(|(deepest, current)| deepest.max(current)).sum()
+    (open.into_iter().map(|(deepest, current)| deepest.max(current)).sum(), brackets)
 }
 
 #[cfg(test)]
@@ -62,9 +63,9 @@ mod tests {
             ("1 // + + +\n + 1", 1),
             (")))", 0),
         ] {
-            assert_eq!(measure_depth(source), expected, "{source}");
+            assert_eq!(measure_depth(source).0, expected, "{source}");
         }
-        assert_eq!(measure_depth(&"1+".repeat(2000)), 2000);
-        assert_eq!(measure_depth(&"a[0]".repeat(500)), 500);
+        assert_eq!(measure_depth(&"1+".repeat(2000)), (2000, 0));
+        assert_eq!(measure_depth(&"a[0]".repeat(500)), (500, 1));
     }
 }

@@ -41,11 +41,12 @@ fn parse_anew(source: &str) -> Result<(IdedExpr, SourceInfo), ExprError> {
             format!("the expression has {} bytes, at most {SOURCE_BYTES_MAX} are allowed", source.len());
         return Err(ExprError::new(message).with_hint("split it: assign a part to a field first"));
     }
-    if nesting::measure_depth(source) > NESTED_MAX {
+    let (depth, brackets) = nesting::measure_depth(source);
+    if depth > NESTED_MAX.into() || brackets > DEPTH_MAX.into() {
         let error = ExprError::new("the expression is nested too deeply");
         return Err(error.with_hint("split it: assign a part to a field first"));
     }
-    let parser = ENV.parser().max_recursion_depth(DEPTH_MAX).enable_ident_escape_syntax(true);
+    let parser = ENV.parser().max_recursion_depth(NESTED_MAX + DEPTH_MAX).enable_ident_escape_syntax(true);
     let parsed = parser.parse_with_source_info(source);
     parsed.map_err(|errors| syntax_error(source, &errors))
 }

@@ -237,7 +237,14 @@ fn sources_are_bounded() {
     assert!(Expr::compile(&"1+".repeat(3000), &names).is_err());
     assert!(Expr::compile(&format!("{}1{}", "(".repeat(200), ")".repeat(200)), &names).is_err());
     assert!(Expr::compile(&format!("{}1{}", "[".repeat(500), "]".repeat(500)), &names).is_err());
-    assert!(Expr::compile(&format!("1{}", "+1".repeat(100)), &names).is_ok());
+    let within = |depth: usize, inner: &str| format!("{}{inner}{}", "(".repeat(depth), ")".repeat(depth));
+    assert!(
+        Expr::compile(&within(48, "1"), &names).is_ok() && Expr::compile(&within(49, "1"), &names).is_err()
+    );
+    let choices = |count: usize| format!("{}1", "false?1:".repeat(count));
+    assert!(Expr::compile(&format!("{}{}", choices(47), "+1".repeat(200)), &names).is_ok());
+    assert!(Expr::compile(&within(48, &choices(199)), &names).is_ok());
+    assert!(Expr::compile(&within(48, &choices(490)), &names).is_err());
     assert!(Expr::compile(&format!("1{}", "+1".repeat(2000)), &names).is_err(), "each sum is within another");
     let long = Value::list((0..=ITEMS_MAX).map(|n| Value::Int(i64::try_from(n).expect("small"))));
     let order = Value::map([("lines", long)]);
