@@ -597,7 +597,7 @@ impl Catalog {
         if name == syncline_model::builtin::letter::XREF && self.has_matching() {
             return SearchFields::default().with_derived(Arc::new(index::WaitingTexts));
         }
-        self.newest(name).map(|process| process.search_fields()).unwrap_or_default()
+        self.newest(name).map_or_default(|process| process.search_fields())
     }
 
     /// Returns true if any process has `match` rules.

@@ -3,8 +3,6 @@
 //!
 //! `INSTANCES=10000 scripts/bench business` runs the same test with that many of each kind.
 
-#![expect(clippy::print_stderr, reason = "figures of the run, for whoever started it")]
-
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

@@ -79,7 +79,7 @@ fn the_long_version_names_the_commit() {
     // Sources may come without their repository, and a machine without git.
     let ask_git = || {
         let git = std::process::Command::new("git").args(["--git-dir=.git", "rev-parse", "HEAD"]).output();
-        String::from_utf8(git.map(|git| git.stdout).unwrap_or_default()).unwrap()
+        String::from_utf8(git.map_or_default(|git| git.stdout)).unwrap()
     };
     let named = option_env!("SYNCLINE_COMMIT").filter(|commit| !commit.is_empty());
     let head = named.map_or_else(ask_git, |commit| format!("{commit:8}"));

@@ -109,7 +109,6 @@ async fn fault(world: &World, what: FaultKind, node: &NodeProcess) -> Duration {
 }
 
 /// Prints a line that helps to repeat or inspect a run.
-#[expect(clippy::print_stderr, reason = "the runner shows it when the test fails")]
 fn say(text: &str) {
     eprintln!("{text}");
 }

@@ -1,7 +1,6 @@
 //! Plays the demo as users start it, lets its polls run on, and follows the links of its console.
 //!
 //! `SYNCLINE` names another program to test.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
@@ -303,7 +302,7 @@ async fn every_page_of_the_demo_has_true_content_and_its_inbox_holds_still() {
         ("/drift", "grand_total".to_owned()),
         ("/slo", "Orders are booked in time".to_owned()),
     ] {
-        let text = pages.get(path).map(|page| read_text(page)).unwrap_or_default();
+        let text = pages.get(path).map_or_default(|page| read_text(page));
         if !text.contains(&words) {
             faults.push(format!("{path} lacks “{words}”: {text:.2000}"));
         }

@@ -1,5 +1,4 @@
 //! Tests of the command line, and of the shipped files and documents.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 #[expect(dead_code, reason = "each program of tests uses a part of the kit")]
 mod support;

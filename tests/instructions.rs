@@ -106,7 +106,6 @@ fn an_order_takes_no_more_instructions_than_the_baseline() {
     });
 }
 
-#[expect(clippy::print_stderr, reason = "the count, for whoever started the test")]
 fn compare_with_baseline(what: &str, file: &str, count: fn() -> u64) {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(file);
     Command::new("valgrind").arg("--version").output().expect("valgrind must be installed");

@@ -83,7 +83,6 @@ impl Cut {
 }
 
 /// Prints a line that helps to repeat or inspect a run.
-#[expect(clippy::print_stderr, reason = "the runner shows it when the test fails")]
 fn say(text: &str) {
     eprintln!("{text}");
 }

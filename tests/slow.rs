@@ -1,5 +1,4 @@
 //! Tests of whole nodes and clusters, which are also killed, cut off and loaded.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 #[path = "../src/cluster/tests/authority.rs"]
 #[expect(dead_code, reason = "shared with the tests of the transport")]

@@ -6,7 +6,6 @@
 //! Tests are threads of one process on a busy machine: they wait for conditions, and assert no speed. A test that
 //! needs more than Rust, a C compiler and Python 3, or is slow, is ignored with the name of its group of
 //! `scripts/test full`.
-#![expect(clippy::print_stderr, reason = "the runner shows it when the test fails")]
 
 pub(crate) mod net;
 pub(crate) mod node;

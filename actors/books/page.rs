@@ -262,7 +262,7 @@ impl PageRecord<'_> {
     }
 
     fn to_labels(&self) -> EntryLabels {
-        let customer = self.get("customer").map(read_customer).unwrap_or_default();
+        let customer = self.get("customer").map_or_default(read_customer);
         EntryLabels {
             references: self.read_texts("references"),
             journal: self.read_text("journal"),

@@ -25,7 +25,7 @@ impl PageRecord<'_> {
     }
 
     pub(crate) fn read_text(&self, name: &str) -> SmolStr {
-        self.get(name).map(to_text).unwrap_or_default()
+        self.get(name).map_or_default(to_text)
     }
 
     pub(crate) fn read_texts(&self, name: &str) -> Vec<SmolStr> {

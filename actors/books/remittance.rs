@@ -201,13 +201,7 @@ impl BankTransfer<'_> {
             names::compare(self.given.payer, customer)
         };
         let open = invoice.open.as_ref().filter(|open| open.currency() == self.given.amount.currency());
-        OfferedInvoice {
-            place,
-            open: open.map(|open| open.amount).unwrap_or_default(),
-            relation,
-            is_taught,
-            mention,
-        }
+        OfferedInvoice { place, open: open.map_or_default(|open| open.amount), relation, is_taught, mention }
     }
 
     /// Of the invoices that one place in the text may name, only the clearest counts. Among equals, the payer and then the amount decide.

@@ -84,7 +84,7 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn find_choice(&self, exception: &Exception, name: &str) -> Result<&'a HoldChoice, Rejection> {
-        let choices = self.find_hold(exception).map(|hold| self.list_offered(hold)).unwrap_or_default();
+        let choices = self.find_hold(exception).map_or_default(|hold| self.list_offered(hold));
         choices.iter().copied().find(|choice| *choice.name == *name).ok_or_else(|| {
             let names: Vec<_> = choices.iter().map(|choice| format!("`{}`", choice.name)).collect();
             let offered =
@@ -126,7 +126,7 @@ impl<'a> Draft<'a> {
         let mut read = Entries::new();
         for ask in &choice.asks {
             let name = &**ask.path.field();
-            let reason = || Some(Value::from(reason)).filter(|_| name == REASON);
+            let reason = || (name == REASON).then_some(Value::from(reason));
             let value = given.get(name).cloned().or_else(reason).unwrap_or_default();
             if is_empty(&value) || value.as_text().is_some_and(|text| text.trim().is_empty()) {
                 return Err(reject(format!("`{}` needs “{}” (`{name}`)", choice.name, ask.label)));

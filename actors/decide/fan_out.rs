@@ -233,7 +233,7 @@ impl Draft<'_> {
 
     /// Records that a subscriber's response could not be processed; `exception` is about it.
     pub(super) fn mark_update_failed(&mut self, system: &Arc<str>, exception: u64) {
-        let digest = self.sync_status(system).map(|known| known.digest).unwrap_or_default();
+        let digest = self.sync_status(system).map_or_default(|known| known.digest);
         self.change(Change::Synced {
             system: system.clone(),
             stand: SyncStatus::Failed { exception },
@@ -248,7 +248,7 @@ impl Draft<'_> {
         effect: &Effect,
         outcome: &Outcome,
     ) -> Result<Verdict, Rejection> {
-        let digest = self.sync_status(system).map(|known| known.digest).unwrap_or_default();
+        let digest = self.sync_status(system).map_or_default(|known| known.digest);
         let subscription = self.process.find_subscription(system);
         if let Some(subscription) = subscription.filter(|known| known.is_tracked()) {
             return self.handle_call_outcome(subscription, effect, outcome);
@@ -309,7 +309,7 @@ impl Draft<'_> {
         system: &Arc<str>,
     ) -> Result<(), Rejection> {
         let parked = self.state.parked.get(&exception.number).cloned();
-        let sent = self.sync_status(system).map(|known| known.digest).unwrap_or_default();
+        let sent = self.sync_status(system).map_or_default(|known| known.digest);
         self.set_by_hand(exception, set)?;
         self.close(by, exception);
         let subscription = self.process.find_subscription(system);
@@ -344,7 +344,7 @@ impl Draft<'_> {
         if result.is_null() && !can_read {
             return Ok(()); // the system stays outdated until the next change
         }
-        let digest = self.sync_status(system).map(|known| known.digest).unwrap_or_default();
+        let digest = self.sync_status(system).map_or_default(|known| known.digest);
         self.writer = system.clone();
         if !result.is_null() {
             if let Some(subscription) = subscription.filter(|subscription| subscription.id.is_some()) {

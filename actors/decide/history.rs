@@ -264,8 +264,8 @@ impl<'n> Narrator<'n> {
         else {
             return;
         };
-        let input = call.map(|call| call.input.clone()).unwrap_or_default();
-        let system = call.map(|call| Value::from((self.name_system)(&call.connector))).unwrap_or_default();
+        let input = call.map_or_default(|call| call.input.clone());
+        let system = call.map_or_default(|call| Value::from((self.name_system)(&call.connector)));
         let draft = Draft::new(self.process, &self.state, &record.envelope);
         let eval =
             || sentence.eval(&draft.scope(payload).as_scope().with("input", &input).with("system", &system));

@@ -85,7 +85,7 @@ impl<'a> Draft<'a> {
     ) -> Result<TriggerResult, Rejection> {
         let Ruling { next, fields, calls, passed } = self.ask_rules(rules, input, payload)?;
         let next = match next {
-            Next::Enter(status) => Some(status).filter(|_| self.state.ending.is_none()),
+            Next::Enter(status) => self.state.ending.is_none().then_some(status),
             Next::Stay => None,
             Next::Guarded => return Ok(TriggerResult::Guarded),
             Next::OutOfTurn => return Ok(TriggerResult::None),

@@ -65,7 +65,7 @@ impl ActionSubstance {
     /// Describes the action of the person `by` in `record`. Without the state before it, only the entered values are known.
     pub fn of_record(record: &Record, by: &str, before: Option<(&Process, &State)>) -> Self {
         let (subject, at) = (&record.envelope.subject, record.envelope.at);
-        let compared = before.map(|(_, state)| compare_values(state, &record.changes)).unwrap_or_default();
+        let compared = before.map_or_default(|(_, state)| compare_values(state, &record.changes));
         let (change, approver) = match &record.envelope.body {
             Body::Command(Command { name, data }) => {
                 (Some(ProposedChange::Command { name: name.clone(), data: data.clone() }), None)
@@ -254,7 +254,7 @@ impl Draft<'_> {
         let asked_by = approval.second_person.as_ref().and_then(|who| who.eval(&variables.as_scope()).ok());
         SecondPersonRequest {
             command: command.clone(),
-            asked_by: asked_by.map(|who| who.to_plain_text()).unwrap_or_default(),
+            asked_by: asked_by.map_or_default(|who| who.to_plain_text()),
             changes,
             checks: kept.map(|(field, _)| (field.to_string(), read(field))).collect(),
         }

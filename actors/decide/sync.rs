@@ -52,7 +52,7 @@ pub fn is_sync_memory(source: &str) -> bool {
 /// Returns true if a `record` of `system` has a value in another spelling than the system last had. Beside the entity's own value, such an
 /// edit looks like the system's way to write that.
 pub fn is_respelt(process: &Process, state: &State, system: &str, record: &Value) -> bool {
-    let replica = recall(state, system).map(replica::Replica::from_value).unwrap_or_default();
+    let replica = recall(state, system).map_or_default(replica::Replica::from_value);
     paths::split_all(process, record).iter().any(|(path, seen)| {
         let held = replica.find_held(path);
         !held.is_blank() && !likeness::is_same(&held, seen) && is_echo_of(&held, seen)

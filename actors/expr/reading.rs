@@ -9,8 +9,8 @@ use crate::{Expr, Names};
 
 /// Parses `{team: …, escalate: …}`, the team responsible for a definition.
 pub fn parse_owner(mut fields: Fields<'_>) -> Owner {
-    let team = fields.text("team").map(|team| team.value.into()).unwrap_or_default();
-    let escalate = fields.optional_text("escalate").map(|to| to.value.into()).unwrap_or_default();
+    let team = fields.text("team").map_or_default(|team| team.value.into());
+    let escalate = fields.optional_text("escalate").map_or_default(|to| to.value.into());
     fields.finish();
     Owner { team, escalate }
 }

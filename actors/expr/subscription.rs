@@ -166,7 +166,7 @@ pub fn parse(kind: &str, system: &str, owner: &str, item: &Item<'_>) -> Option<S
         ("unlink", DeletionPolicy::Unlink),
     ];
     let deleted = fields.optional_choice("deleted", &policies);
-    let cuts = fields.optional("cuts").map(|item| parse_cuts(&item)).unwrap_or_default();
+    let cuts = fields.optional("cuts").map_or_default(|item| parse_cuts(&item));
     fields.finish();
     if id.is_none() && [&read, &list, &delete, &merge].into_iter().any(Option::is_some) {
         item.refuse("`read`, `list`, `delete` and `merge` need the record's id", "add `id: result.id`");

@@ -57,7 +57,7 @@ impl TextTemplate {
 
 /// Describes a template error without its details, which may contain data.
 fn explain(error: &Error) -> String {
-    let line = error.line().map(|line| format!(" in line {line}")).unwrap_or_default();
+    let line = error.line().map_or_default(|line| format!(" in line {line}"));
     format!("{}{line}", error.kind())
 }
 

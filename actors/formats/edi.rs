@@ -260,8 +260,7 @@ fn describe_envelope(
 ) -> Value {
     let header = &interchange.header;
     let group = group.and_then(|group| group.header.as_ref());
-    let group_control =
-        group.map(|group| group.element(standard.service().group.control)).unwrap_or_default();
+    let group_control = group.map_or_default(|group| group.element(standard.service().group.control));
     let (sender, receiver, date, time) = match standard {
         EdiStandard::X12 => {
             let party = |code: u8, name: u8| (header.element(name), header.element(code));

@@ -45,7 +45,7 @@ impl FileRows {
     pub fn new(format: Option<&BodyFormat>) -> Self {
         let encoding = format.and_then(BodyFormat::encoding);
         Self {
-            dialect: format.map(|format| format.dialect().clone()).unwrap_or_default(),
+            dialect: format.map_or_default(|format| format.dialect().clone()),
             decoder: TextDecoder::Waiting(Vec::new(), encoding),
             beginning: BytesMut::new(),
             is_whole: false,

@@ -345,7 +345,7 @@ pub fn to_value(statements: &[BankStatement]) -> Value {
         }
         for (part, outcome) in days.iter().zip(&outcomes) {
             let mut known = BookingDay::default();
-            known.add(&outcome.to_record().map(|record| record.entries).unwrap_or_default());
+            known.add(&outcome.to_record().map_or_default(|record| record.entries));
             returns.offer(&part.day(), &known, true);
         }
         for outcome in &mut outcomes {

@@ -135,7 +135,7 @@ impl EntityId {
     /// none. Must never change: it determines where data are stored.
     pub fn shard(&self) -> ShardId {
         let (first, last) = self.region().map_or((0, SHARDS - 1), region_shards);
-        let hash = fnv1a(self.kind.bytes().chain([b'/']).chain(self.key.bytes()));
+        let hash = fnv1a(self.kind.bytes().chain(*b"/").chain(self.key.bytes()));
         let folded = (hash ^ (hash >> 32)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 48;
         let within = u16::try_from(folded % u64::from(last - first + 1)).expect("a remainder of 256 fits");
         ShardId(first + within)

@@ -28,7 +28,8 @@ const CURRENCIES: [(u32, &str); 5] = [
 
 /// Returns the number of decimals of a currency; `None` if `code` is no ISO 4217 code in capitals.
 pub fn find_decimals(code: &str) -> Option<u32> {
-    let has = |codes: &str| codes.as_bytes().chunks_exact(4).any(|one| one[..3] == *code.as_bytes());
+    let has =
+        |codes: &str| codes.as_bytes().as_chunks::<4>().0.iter().any(|one| one[..3] == *code.as_bytes());
     CURRENCIES.iter().find(|(_, codes)| has(codes)).map(|(decimals, _)| *decimals)
 }
 

@@ -199,7 +199,7 @@ impl Notices {
         let call = fields.text("call");
         let input =
             fields.require("with").and_then(|with| reading::compile_mapping(&with, &Names::new(["notice"])));
-        let page = fields.optional_text("page").map(|page| page.value).unwrap_or_default();
+        let page = fields.optional_text("page").map_or_default(|page| page.value);
         let decide = fields.optional("decide").and_then(|item| {
             if page.is_empty() {
                 let fix = "add `page`, the address of the console: `page: \"https://syncline.example\"`";

@@ -88,9 +88,9 @@ fn compile(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
         version: version.map_or(1, |version| version.value),
         title: top.optional_text("title").map_or_else(|| name.value.clone(), |title| title.value),
         owner: top.map("owner").map_or_else(Owner::default, reading::parse_owner),
-        class: top.optional_map("class").map(ServiceClass::read).unwrap_or_default(),
+        class: top.optional_map("class").map_or_default(ServiceClass::read),
         region: top.optional("region").and_then(|item| parse_region(&item)),
-        initial: initial.as_ref().map(|initial| initial.value.as_str().into()).unwrap_or_default(),
+        initial: initial.as_ref().map_or_default(|initial| initial.value.as_str().into()),
         initial_place: initial.map_or_else(|| node.place.clone(), |initial| initial.place),
         is_master_data: record.is_some(),
         matching: top.optional("match").and_then(|item| matching::parse(&item, &fields, record.is_some())),
@@ -336,7 +336,7 @@ impl ProcessParser {
         self.parse_interrupts(fields, name);
         let mut state = StateDef {
             set: self.parse_assignments(fields.optional_entries("set")),
-            always: fields.optional("always").map(|item| self.parse_transitions(&item)).unwrap_or_default(),
+            always: fields.optional("always").map_or_default(|item| self.parse_transitions(&item)),
             on: spread_outcomes(self.parse_triggers(fields.optional_entries("on")), &call),
             call,
             timers: self.parse_timers(fields, name),
@@ -434,7 +434,7 @@ impl ProcessParser {
     fn parse_hold(&self, mut fields: Fields<'_>) -> Option<Hold> {
         let reason = fields.require("reason").and_then(|item| reading::compile_expr(&item, &self.names));
         let missing = self.parse_optional(&mut fields, "missing");
-        let owner = fields.optional_text("owner").map(|owner| owner.value.into()).unwrap_or_default();
+        let owner = fields.optional_text("owner").map_or_default(|owner| owner.value.into());
         let owner_by = self.parse_optional(&mut fields, "owner_by");
         let cause = fields.optional("cause").and_then(|item| match item.node().as_text() {
             Some("reason") => reason.clone(),
@@ -538,7 +538,7 @@ fn parse_field(item: &Item<'_>) -> Field {
         return plain(&parse_type(item));
     }
     let Some(mut fields) = item.fields() else { return plain(&DataType::Any) };
-    let kind = &fields.require("type").map(|item| parse_type(&item)).unwrap_or_default();
+    let kind = &fields.require("type").map_or_default(|item| parse_type(&item));
     let owner = fields.optional_text("owner");
     let (ownership, merge) = match owner {
         Some(owner) => (Some(parse_ownership(&owner.value, &mut fields)), EditPolicy::Hold),

@@ -94,7 +94,7 @@ fn list_read(process: &Process, def: &EffectDef, next: &[&Transition]) -> Vec<Re
     };
     for (field, mapping) in def.keep.iter().chain(next.iter().flat_map(|transition| &transition.set)) {
         let references = mapping.references();
-        let field = Some(&**field).filter(|_| references.len() == 1);
+        let field = (references.len() == 1).then_some(&**field);
         for path in list_below("result.", references) {
             add(path, field, field.map_or(DataType::Any, |field| find_type(process, field)));
         }

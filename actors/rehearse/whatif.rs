@@ -385,7 +385,7 @@ impl<'r> ReplayRun<'r> {
         let mut inputs = BTreeSet::new();
         let names: BTreeSet<&Arc<str>> = self.sent.iter().flat_map(BTreeMap::keys).collect();
         for name in names {
-            let of = |of: usize| self.sent[of].get(name).map(Vec::as_slice).unwrap_or_default();
+            let of = |of: usize| self.sent[of].get(name).map_or_default(Vec::as_slice);
             let (old, new) = (of(OLD), of(NEW));
             if old.len() != new.len() {
                 effects.insert(name.to_string(), (old.len(), new.len()));

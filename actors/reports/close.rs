@@ -304,10 +304,7 @@ fn describe_gap(
         between: std::iter::once(&*money.interface).chain(others).map(str::to_owned).collect(),
         why: why.to_owned(),
         amount: Some((amount, money.currency.to_string())),
-        heading: open
-            .filter(|(_, part)| *part == amount)
-            .map(|(heading, _)| heading.clone())
-            .unwrap_or_default(),
+        heading: open.filter(|(_, part)| *part == amount).map_or_default(|(heading, _)| heading.clone()),
     })
 }
 

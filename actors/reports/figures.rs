@@ -285,7 +285,7 @@ impl Figures {
     pub fn count_done(&self, goal: Option<&str>) -> MilestoneCounts {
         match goal {
             None => self.completed.clone(),
-            Some(goal) => self.milestones.get(goal).map(|found| found.reached.clone()).unwrap_or_default(),
+            Some(goal) => self.milestones.get(goal).map_or_default(|found| found.reached.clone()),
         }
     }
 }

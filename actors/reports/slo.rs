@@ -55,7 +55,7 @@ pub fn parse(item: &Item<'_>) -> Option<Slo> {
     let mut top = item.fields()?;
     top.choice("apiVersion", &[("openslo/v1", ())]);
     top.choice("kind", &[("SLO", ())]);
-    let (name, title) = top.map("metadata").map(parse_metadata).unwrap_or_default();
+    let (name, title) = top.map("metadata").map_or_default(parse_metadata);
     let spec = top.map("spec");
     top.finish();
     let mut spec = spec?;

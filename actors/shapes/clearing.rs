@@ -259,7 +259,7 @@ impl SystemShapes {
             match has_field {
                 Some(false) => suspicion.is_firm = true,
                 None if suspicion.reach > HoldReach::LossesForAWhile || suspicion.is_firm => {
-                    is_proven = false
+                    is_proven = false;
                 }
                 // A vendor may send the old form for some records, and the new one for others.
                 _ if suspicion.reach == HoldReach::All && suspicion.is_firm => is_proven = false,

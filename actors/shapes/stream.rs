@@ -197,7 +197,7 @@ impl StreamShape {
         let member = &mut self.members[at];
         let (firm_at, since) = (member.count_for_firm(&finding), visit.held_since.unwrap_or(visit.now));
         let list_readers =
-            || read.reader.as_ref().map(|expr| expr.list_sources_naming(&read.name)).unwrap_or_default();
+            || read.reader.as_ref().map_or_default(|expr| expr.list_sources_naming(&read.name));
         let is_same = |known: &Suspicion| {
             std::mem::discriminant(&known.deviation) == std::mem::discriminant(&finding.deviation)
         };

@@ -91,7 +91,7 @@ impl fmt::Debug for SystemShapes {
 impl SystemShapes {
     /// Reads the key `may_change` of a system's file.
     pub fn parse(may_change: Option<&Item<'_>>, door: DocumentDoor) -> Arc<Self> {
-        let free = may_change.map(FreeMembers::parse).unwrap_or_default();
+        let free = may_change.map_or_default(FreeMembers::parse);
         Arc::new(Self { door, free, ..Self::default() })
     }
 

@@ -510,9 +510,9 @@ fn a_call_that_fails_in_a_later_step_waits_for_what_an_earlier_one_has_let_pass(
         assert_eq!(system.shapes.judge_failure(&log, "the sums differ", visit).unwrap().label, label);
         let (mut log, _) = system.trace(&format!(r#""phone": "2", "status": "paid"{total}"#));
         let visit = Visit { stage: MappingStage::Failed, ..visit };
-        assert!(
-            system.shapes.judge_answers(&mut log, Some("the sums differ"), None, visit)
-                != AnswerVerdict::Fits
+        assert_ne!(
+            system.shapes.judge_answers(&mut log, Some("the sums differ"), None, visit),
+            AnswerVerdict::Fits
         );
     }
 }

@@ -112,7 +112,7 @@ pub struct TakeSideOutcome {
 impl RecordDifference {
     /// Parses a difference from the data that a run has stored. `None` if the entry is not a difference between two records.
     pub fn read(kept: &Value) -> Option<Self> {
-        let text = |of: &Value, name: &str| of.get(name).map(Value::to_plain_text).unwrap_or_default();
+        let text = |of: &Value, name: &str| of.get(name).map_or_default(Value::to_plain_text);
         let class = text(kept, "class");
         let field = |field: &Value| FieldDifference {
             field: text(field, "field"),

@@ -135,7 +135,7 @@ impl WatchedSystem {
             remarks.push("Watch mode has ended.".to_owned());
         }
         for share in &self.write {
-            let when = share.when.as_ref().map(|when| format!(" with {when}")).unwrap_or_default();
+            let when = share.when.as_ref().map_or_default(|when| format!(" with {when}"));
             let from = share.from.get(..16).unwrap_or(&share.from).replace('T', " ");
             remarks
                 .push(format!("From {from} UTC, Syncline writes {} % of the records{when}.", share.percent));

@@ -177,38 +177,28 @@ fn render_list(found: &api::Approvals, out: Printer) -> String {
 fn render(approval: &Approval, out: Printer) -> String {
     let mut text =
         format!("{}  {}\n\n", out.paint(Style::Bold, &approval.summary), render_status(approval, out));
-    text.push_str(
-        &out.render_facts([
-            ("record", approval.entity.clone()),
-            (
-                "moves",
-                approval
-                    .moves
-                    .as_ref()
-                    .map(|money| format!("{} {}", money.value, money.currency))
-                    .unwrap_or_default(),
-            ),
-            (
-                "amount",
-                approval
-                    .amount
-                    .as_ref()
-                    .map(|amount| format!("{} {}", amount.value, amount.currency))
-                    .unwrap_or_default(),
-            ),
-            ("proposed by", format!("{} ({})", approval.by, format_relative(&approval.at))),
-            ("reason", approval.reason.clone()),
-            ("rule", approval.rule.clone()),
-            ("owner", approval.owner.clone()),
-            ("expires", format_relative(&approval.until)),
-            ("decided by", approval.decided_by.clone()),
-            ("their reason", approval.decided_reason.clone()),
-            ("trouble", approval.trouble.clone()),
-            ("outdated", approval.outdated.clone().unwrap_or_default()),
-            ("you cannot decide", approval.forbidden.clone().unwrap_or_default()),
-            ("hash", approval.hash.clone()),
-        ]),
-    );
+    text.push_str(&out.render_facts([
+        ("record", approval.entity.clone()),
+        (
+            "moves",
+            approval.moves.as_ref().map_or_default(|money| format!("{} {}", money.value, money.currency)),
+        ),
+        (
+            "amount",
+            approval.amount.as_ref().map_or_default(|amount| format!("{} {}", amount.value, amount.currency)),
+        ),
+        ("proposed by", format!("{} ({})", approval.by, format_relative(&approval.at))),
+        ("reason", approval.reason.clone()),
+        ("rule", approval.rule.clone()),
+        ("owner", approval.owner.clone()),
+        ("expires", format_relative(&approval.until)),
+        ("decided by", approval.decided_by.clone()),
+        ("their reason", approval.decided_reason.clone()),
+        ("trouble", approval.trouble.clone()),
+        ("outdated", approval.outdated.clone().unwrap_or_default()),
+        ("you cannot decide", approval.forbidden.clone().unwrap_or_default()),
+        ("hash", approval.hash.clone()),
+    ]));
     if !approval.changes.is_empty() {
         let rows = approval.changes.iter().map(|change| {
             let note = if change.old.get() == change.new.get() { " (the hidden part differs)" } else { "" };

@@ -125,7 +125,7 @@ impl Args {
                 return Err(self.to_failure(&"it is empty").fix("ask whether its transfer has failed"));
             }
             let (format, text) = (self.choose_format(&name, &beginning)?, self.open()?);
-            let size = text.metadata().map(|file| file.len()).unwrap_or_default();
+            let size = text.metadata().map_or_default(|file| file.len());
             return Ok((
                 vec![RowFile { name, text: Box::new(text), size, id: self.hash()?, format }],
                 Vec::new(),
@@ -273,7 +273,7 @@ impl FileParts<'_> {
 
     /// Returns the next part. Empty lines between rows are kept, so that the node's line numbers match the file's.
     fn next_part(&mut self) -> Result<Option<FilePart>, CliError> {
-        let body = self.header.as_ref().map(|header| end_line(&header.raw)).unwrap_or_default();
+        let body = self.header.as_ref().map_or_default(|header| end_line(&header.raw));
         let mut part = FilePart { line: 0, body, rows: 0, rejected: Vec::new() };
         let mut next = 0;
         while part.rejected.len() < BatchReport::LINES_MAX {

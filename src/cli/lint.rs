@@ -40,7 +40,7 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     checked.problems.extend(find_api_ends(&checked));
     let problems = &checked.problems;
     let of_copies = describe_copied_faults(&checked);
-    let of_processes = checked.integration.as_ref().map(render_hints).unwrap_or_default();
+    let of_processes = checked.integration.as_ref().map_or_default(render_hints);
     if out.is_json() {
         for hints in [&of_copies, &of_processes].into_iter().filter(|hints| !hints.is_empty()) {
             note(hints.trim_end());

@@ -196,7 +196,7 @@ fn measure_words(table: &Table) -> Vec<u16> {
         row.cell_iter().map(|cell| cell.content().replace(' ', "\n")).collect::<Vec<_>>()
     };
     let mut words = Table::new();
-    words.set_header(table.header().map(split).unwrap_or_default());
+    words.set_header(table.header().map_or_default(split));
     words.add_rows(table.row_iter().map(split));
     words.column_max_content_widths()
 }

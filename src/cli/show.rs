@@ -58,7 +58,7 @@ pub(super) fn render_entity(entity: &EntityInfo, out: Printer) -> String {
 fn render_pending(pending: &[PendingEffectInfo], out: Printer) -> String {
     let rows = pending.iter().map(|effect| {
         let call = format!("{}.{}", effect.connector, effect.operation);
-        let due = effect.due.as_deref().map(format_relative).unwrap_or_default();
+        let due = effect.due.as_deref().map_or_default(format_relative);
         [effect.name.clone(), call, effect.attempts.to_string(), due, effect.last.clone()]
     });
     out.render_table(&["name", "call", "attempts", "due", "last answer"], rows)
@@ -206,10 +206,9 @@ fn render_exception_list(exceptions: &[ExceptionInfo], out: Printer) -> String {
         let head = out.paint(Style::Bold, &format!("{:id$}", exception.id));
         let style = status_style(&exception.class).unwrap_or(Style::Odd);
         let class = out.paint(style, &format!("{:class$}", exception.class));
-        let since =
-            exception.opened_at.as_deref().map(|at| format!(", {}", format_relative(at))).unwrap_or_default();
+        let since = exception.opened_at.as_deref().map_or_default(|at| format!(", {}", format_relative(at)));
         let first = exception.first_opened_at.as_deref();
-        let first = first.map(|at| format!(", first {}", format_relative(at))).unwrap_or_default();
+        let first = first.map_or_default(|at| format!(", first {}", format_relative(at)));
         format!(
             "{head}  {class}  {}{since}{first}{}\n    {}{}",
             exception.owner,
@@ -401,7 +400,7 @@ fn to_backlog_row(backlog: &BacklogInfo) -> [String; 6] {
         backlog.requests.to_string(),
         format_span(backlog.oldest_seconds),
         backlog.drain_seconds.map_or_else(|| "unknown".to_owned(), format_span),
-        backlog.to_percent_full().map(|percent| format!("{percent}%")).unwrap_or_default(),
+        backlog.to_percent_full().map_or_default(|percent| format!("{percent}%")),
     ]
 }
 
@@ -596,7 +595,7 @@ fn render_connector_tables(connectors: &[&ConnectorInfo], out: Printer) -> Strin
             (Some(waiting), Some(patient)) => format!("{waiting} ({patient} not urgent)"),
         };
         let class = format!("{}, {}", connector.class.latency, connector.class.criticality);
-        let oldest = connector.oldest.as_deref().map(format_relative).unwrap_or_default();
+        let oldest = connector.oldest.as_deref().map_or_default(format_relative);
         let calls = connector.in_flight.to_string();
         let of = (connector.name.clone(), connector.title.clone(), connector.owner.clone());
         [of.0, of.1, of.2, class, state, calls, waiting, oldest]
@@ -617,7 +616,7 @@ fn render_connector_tables(connectors: &[&ConnectorInfo], out: Printer) -> Strin
                 used,
                 left,
                 reserve,
-                daily.resumes_at.as_deref().map(format_relative).unwrap_or_default(),
+                daily.resumes_at.as_deref().map_or_default(format_relative),
             ])
         })
         .collect();
@@ -745,7 +744,7 @@ pub(super) fn render_outcome(outcome: &MessageOutcome, out: Printer) -> String {
         return format!("{}: {verdict}; the answer of a system is still awaited", outcome.entity);
     }
     let verdict = out.paint(status_style(&outcome.verdict).unwrap_or(Style::Bold), &outcome.verdict);
-    let why = outcome.problem.as_deref().map(|problem| format!(": {problem}")).unwrap_or_default();
+    let why = outcome.problem.as_deref().map_or_default(|problem| format!(": {problem}"));
     format!("{}: {verdict}{why}; now in state {} (record {})", outcome.entity, outcome.status, outcome.seq)
 }
 

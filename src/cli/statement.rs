@@ -169,7 +169,7 @@ fn render(report: &StatementReport, is_preview: bool, out: Printer) -> String {
         format!("{}: {}", if line.fate == LineFate::Held { "held" } else { "refused" }, line.why)
     });
     let more = (report.held + report.refused).checked_sub(PRINTED_MAX as u64).filter(|more| *more > 0);
-    let questions = report.proposal.as_ref().map(LayoutProposal::list_questions).unwrap_or_default();
+    let questions = report.proposal.as_ref().map_or_default(LayoutProposal::list_questions);
     let notes = report.notes.iter().filter(|note| !questions.contains(note));
     let remarks = troubled
         .chain(more.map(|more| format!("and {more} more")))

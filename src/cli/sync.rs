@@ -232,11 +232,8 @@ fn render_sync(sync: &FirstSync, out: Printer) -> String {
         ("problem", sync.trouble.clone()),
         ("read at", sync.read_at.clone()),
         ("read so far", list_counts(&sync.read)),
-        ("link", plan.map(by_rule).unwrap_or_default()),
-        (
-            "needs review",
-            plan.map(|plan| format!("{} of {}", sync.undecided, plan.review)).unwrap_or_default(),
-        ),
+        ("link", plan.map_or_default(by_rule)),
+        ("needs review", plan.map_or_default(|plan| format!("{} of {}", sync.undecided, plan.review))),
         ("archived, left out", count(plan.map_or(0, |plan| plan.skip))),
         ("rows carried out", count(sync.sent)),
         ("still to create", list_counts(&sync.creating)),

@@ -215,7 +215,7 @@ impl Args {
 
     /// Writes the three files, and returns the beginning of their paths.
     fn write_files(&self, reports: &[TieOutReport]) -> Result<PathBuf, CliError> {
-        let company = self.company.as_ref().map(|name| format!("-{name}")).unwrap_or_default();
+        let company = self.company.as_ref().map_or_default(|name| format!("-{name}"));
         let name = format!("tie-out-{}{company}", reports[0].month);
         let [rows, findings] = write_tie_out_tables(reports).map(|table| format!("{BYTE_ORDER_MARK}{table}"));
         for (ending, content) in

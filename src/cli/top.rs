@@ -62,7 +62,7 @@ async fn watch(client: &Client, interval: Duration, out: Printer) -> Result<(), 
                 render_view(&view, out, columns, rows.saturating_sub(1))
             }
             Err(failure) => {
-                let why = failure.explanation().map(ToString::to_string).unwrap_or_default();
+                let why = failure.explanation().map_or_default(ToString::to_string);
                 format!("Waiting for the node. Ctrl-C to quit.\n{why}")
             }
         };

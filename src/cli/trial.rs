@@ -197,7 +197,7 @@ pub(super) fn cut_web_page(text: &str) -> Cow<'_, str> {
         return text.into();
     };
     let title = lower.find("<title>").and_then(|start| text[start + "<title>".len()..].split_once('<'));
-    let title = title.map(|(title, _)| format!(" \"{}\"", title.trim())).unwrap_or_default();
+    let title = title.map_or_default(|(title, _)| format!(" \"{}\"", title.trim()));
     format!("{}a web page{title}", &text[..at]).into()
 }
 

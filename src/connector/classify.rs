@@ -284,7 +284,7 @@ pub fn classify(
     let view = AnswerView::new(answer, &operation.request.answer, about);
     // No outcome may take this for a success, or for a refusal that the process deals with.
     if answer.status == KEY_REUSED && matches!(operation.request.body, BodyTemplate::Sql(_)) {
-        let why = view.body.get("error").map(plain_text).unwrap_or_default();
+        let why = view.body.get("error").map_or_default(plain_text);
         let advice = advise_retry(answer, about, &why);
         return AttemptResult::Retry(RetryAdvice {
             uncertain: false,

@@ -447,7 +447,7 @@ impl StepFailure {
     pub fn describe(&self, written: &[String]) -> String {
         const NAMED_MAX: usize = 6;
         let step = if self.path.is_empty() { String::new() } else { format!("step `{}`: ", self.path) };
-        let fix = self.fix.as_ref().map(|fix| format!(". {}", fix.trim_end_matches('.'))).unwrap_or_default();
+        let fix = self.fix.as_ref().map_or_default(|fix| format!(". {}", fix.trim_end_matches('.')));
         let done = match written.len() {
             0 => String::new(),
             1..=NAMED_MAX => format!(" (done before: {})", written.join(", ")),

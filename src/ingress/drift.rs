@@ -148,7 +148,7 @@ struct MessagePath<'t> {
 
 impl MessagePath<'_> {
     fn pointer(&self) -> String {
-        format!("{}/{}", self.above.map(Self::pointer).unwrap_or_default(), self.part)
+        format!("{}/{}", self.above.map_or_default(Self::pointer), self.part)
     }
 }
 
@@ -237,11 +237,11 @@ pub(super) fn from_errors<'e>(
             ValidationErrorKind::AdditionalProperties { unexpected } => {
                 (DriftKind::NewField, unexpected.iter().map(|name| format!("{at}/{name}")).collect())
             }
-            ValidationErrorKind::Type { .. } => (DriftKind::TypeChange, vec![at.clone()]),
+            ValidationErrorKind::Type { .. } => (DriftKind::TypeChange, vec![at]),
             ValidationErrorKind::Enum { .. } | ValidationErrorKind::Constant { .. } => {
-                (DriftKind::NewValue, vec![at.clone()])
+                (DriftKind::NewValue, vec![at])
             }
-            _ => (DriftKind::Other, vec![at.clone()]),
+            _ => (DriftKind::Other, vec![at]),
         };
         let is_held = policy.holds(kind, true);
         for path in paths.iter().map(|path| clip_path(path)) {

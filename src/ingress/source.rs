@@ -273,8 +273,8 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
     let name = top.text("source")?;
     check_name(item, &name);
     let title = top.optional_text("title").map_or_else(|| name.value.clone(), |title| title.value);
-    let owner = top.map("owner").map(reading::parse_owner).unwrap_or_default();
-    let class = top.optional_map("class").map(ServiceClass::read).unwrap_or_default();
+    let owner = top.map("owner").map_or_default(reading::parse_owner);
+    let class = top.optional_map("class").map_or_default(ServiceClass::read);
     let batch = top.optional_map("batch").and_then(BatchRule::read);
     let poll = top.optional_map("poll");
     let watch = top.optional_map("watch");

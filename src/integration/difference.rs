@@ -471,9 +471,9 @@ fn list_extensions<'f>(files: &'f Files, connector: &'f str) -> impl Iterator<It
 fn compare_rows(before: &Table, after: &Table) -> Option<(String, bool)> {
     let by_key = |table: &Table| {
         let mut rows: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        let key = table.columns().first().map(SmolStr::as_str).unwrap_or_default();
+        let key = table.columns().first().map_or_default(SmolStr::as_str);
         for row in table.iter_rows() {
-            let key = row.get(key).map(Value::to_plain_text).unwrap_or_default();
+            let key = row.get(key).map_or_default(Value::to_plain_text);
             rows.entry(key).or_default().push(row.to_json());
         }
         rows

@@ -234,8 +234,7 @@ impl OperationsService {
 
     fn show_item(&self, record: UnsettledRecord, holdups: &Holdups<'_>) -> CloseItem {
         let UnsettledRecord { entity, day, between, why, amount, heading } = record;
-        let (amount, currency) =
-            amount.map(|(amount, currency)| (amount.to_string(), currency)).unwrap_or_default();
+        let (amount, currency) = amount.map_or_default(|(amount, currency)| (amount.to_string(), currency));
         let (exception, cause) = holdups.get(&entity).map(|row| (row.id(), self.title_cause(row))).unzip();
         CloseItem {
             entity: entity.to_string(),

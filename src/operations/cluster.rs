@@ -79,7 +79,7 @@ impl OperationsService {
             &holdings,
             &self.overrides.current(),
         );
-        let spools = self.maintenance.spools.get().map(|spools| spools.describe()).unwrap_or_default();
+        let spools = self.maintenance.spools.get().map_or_default(|spools| spools.describe());
         let shown = api::ClusterInfo { spools, ..shown };
         let Some(cluster) = &self.cluster else { return Ok(shown) };
         let mut unplaced = BTreeMap::new();

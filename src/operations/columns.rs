@@ -45,7 +45,7 @@ impl OperationsService {
             Some(view::to_api_money(&amount.currency, amount.value))
         });
         let head = process.head.iter().map(|line| {
-            (line.label.clone(), find(&line.label).map(|value| to_column(value, catalog)).unwrap_or_default())
+            (line.label.clone(), find(&line.label).map_or_default(|value| to_column(value, catalog)))
         });
         Ok(Some(RecordColumns { name: name.unwrap_or_default().to_owned(), amount, head: head.collect() }))
     }

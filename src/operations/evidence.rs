@@ -95,7 +95,7 @@ impl OperationsService {
                 let times = read_period(since, until.as_deref(), now)?;
                 let [since, until] = [times.start, times.end]
                     .map(|at| Timestamp(at).to_string().replace("T00:00:00.000Z", ""));
-                let of = process.as_ref().map(|process| format!(" for {process}")).unwrap_or_default();
+                let of = process.as_ref().map_or_default(|process| format!(" for {process}"));
                 let mut parts = begin(format!("Evidence{of} recorded from {since} to before {until}"));
                 self.add_period(&mut parts, process.as_deref(), times).await?;
                 (parts, "the store")

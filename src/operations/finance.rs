@@ -143,7 +143,7 @@ impl OperationsService {
             }
         } else if !state.exceptions.is_empty() {
             let open = self.entity(&id).await.ok().and_then(|shown| shown.exceptions.into_iter().next());
-            (line.fate, line.why) = (LineFate::Held, open.map(|open| open.summary).unwrap_or_default());
+            (line.fate, line.why) = (LineFate::Held, open.map_or_default(|open| open.summary));
         } else if state.pending.is_empty()
             && (state.ending.is_some() || goal.is_none_or(|goal| state.reached.contains(&*goal.value)))
         {

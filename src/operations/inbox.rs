@@ -87,7 +87,7 @@ impl OperateInbox for OperationsService {
             timeout(STATUS_WITHIN, self.list_backlogs()),
         )
         .await;
-        let mut stopped = connectors.ok().and_then(Result::ok).map(|page| page.items).unwrap_or_default();
+        let mut stopped = connectors.ok().and_then(Result::ok).map_or_default(|page| page.items);
         stopped.retain(|connector| {
             let needs_person = connector.sign_in.as_ref().is_some_and(api::SignInStatus::needs_person);
             connector.paused || connector.breaker != "closed" || needs_person
@@ -164,7 +164,7 @@ impl OperationsService {
         api::CauseGroup {
             key: group.of.key(),
             cause: items.first().map_or_else(|| group.of.cause.to_string(), |first| first.cause.clone()),
-            title: group.rows.first().map(|row| self.title_cause(row)).unwrap_or_default(),
+            title: group.rows.first().map_or_default(|row| self.title_cause(row)),
             process: group.of.kind.to_string(),
             class: group.of.class.word().to_owned(),
             owners: group.owners.iter().map(ToString::to_string).collect(),

@@ -188,8 +188,7 @@ impl api::Operate for OperationsService {
         let (process, now) =
             (self.host().catalog().find_governing(id.kind(), state.version), self.clock.now());
         let process = process.map(|process| &**process);
-        let forms =
-            process.map(|process| forms::build_forms(process, id, &state, &hide, now)).unwrap_or_default();
+        let forms = process.map_or_default(|process| forms::build_forms(process, id, &state, &hide, now));
         let (state, outbox) = (masking::mask_state(&hide, state), masking::mask_outbox(&hide, outbox));
         let mut entity = view::to_api_entity(id, &state, process, (&outbox, forms), now);
         let advice = &self.deployments.advice;

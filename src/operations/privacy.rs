@@ -139,7 +139,7 @@ async fn add_earlier(eraser: &Eraser, asked: &mut ErasureCase) -> Result<(), Ref
     let mut cases = eraser.list_cases().await.map_err(to_refusal)?.into_iter();
     let last =
         cases.find(|case| case.report.person == asked.report.person && case.report.erased_at.is_some());
-    for entity in last.map(|case| case.entities).unwrap_or_default() {
+    for entity in last.map_or_default(|case| case.entities) {
         if !asked.entities.contains(&entity) {
             asked.entities.push(entity);
         }

@@ -18,8 +18,7 @@ const ADDRESSES_EVERY: Duration = Duration::from_secs(1);
 impl OperationsService {
     /// Lists this node, and warns of nodes whose signatures it would not accept.
     pub async fn join_roster(self: Arc<Self>) {
-        let own =
-            self.notary.run(Notary::read_status).await.map(|status| status.fingerprint).unwrap_or_default();
+        let own = self.notary.run(Notary::read_status).await.map_or_default(|status| status.fingerprint);
         while self.overrides.set_listed(&self.host().node().0, Some(&own)).await.is_err() {
             tokio::time::sleep(Duration::from_secs(1)).await;
         }

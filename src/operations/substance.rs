@@ -98,7 +98,7 @@ fn describe_deployment(record: &Record, action: &PersonAction) -> ActionSubstanc
         old: read("former_hash"),
         new,
     });
-    let approved_by = read("approved_by").map(|name| name.to_plain_text()).unwrap_or_default();
+    let approved_by = read("approved_by").map_or_default(|name| name.to_plain_text());
     let asked_by = if approved_by.is_empty() { String::new() } else { action.by.to_string() };
     ActionSubstance {
         changes: change.into_iter().collect(),

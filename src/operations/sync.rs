@@ -338,8 +338,7 @@ fn to_row(
             decision: decisions
                 .get(&id)
                 .and_then(|choices| choices.get(place))
-                .map(ToString::to_string)
-                .unwrap_or_default(),
+                .map_or_default(ToString::to_string),
             values: values.map(|(path, value)| (path, value.to_plain_text())).collect(),
         }
     };

@@ -73,7 +73,7 @@ impl OperationsService {
                 items.push(UndoneValue {
                     entity: entity.to_string(),
                     field: field.to_string(),
-                    before: before.as_ref().map(show).unwrap_or_default(),
+                    before: before.as_ref().map_or_default(show),
                     written: show(&written),
                     status: status.to_owned(),
                     problem: if status == done { problem.clone() } else { String::new() },

@@ -127,7 +127,7 @@ pub(crate) fn to_api_cluster(
         holder.lease_ms = holder.lease_ms.min(left);
     }
     for (of, holder) in &mut holders {
-        holder.which = format_ranges(held.get(of).map(Vec::as_slice).unwrap_or_default());
+        holder.which = format_ranges(held.get(of).map_or_default(Vec::as_slice));
     }
     api::ClusterInfo {
         node,
@@ -243,7 +243,7 @@ fn to_api_pending(
         idempotency_key: effect.id.idempotency_key(id),
         due: row.map(|row| row.progress.due.to_string()),
         attempts: row.map_or(0, |row| row.progress.attempts),
-        last: row.map(|row| row.progress.last.to_string()).unwrap_or_default(),
+        last: row.map_or_default(|row| row.progress.last.to_string()),
     }
 }
 
@@ -393,9 +393,9 @@ pub(crate) fn to_api_source(
         broker: None,
         queue_kind: None,
         region: region.clone(),
-        status: state.map(|state| state.status.to_string()).unwrap_or_default(),
+        status: state.map_or_default(|state| state.status.to_string()),
         late: state.is_some_and(polls::is_late),
-        fields: state.map(polls::summarize).unwrap_or_default(),
+        fields: state.map_or_default(polls::summarize),
     });
     let read = source.consume.as_ref().map(|consume| api::PollState {
         call: format!("{}: {}", consume.connector.value, consume.queue),
@@ -403,9 +403,9 @@ pub(crate) fn to_api_source(
         broker: Some(consume.connector.value.clone()),
         queue_kind: Some(consume.describe_kind().to_owned()),
         region: region.clone(),
-        status: state.map(|state| polls::describe_reading(state).to_owned()).unwrap_or_default(),
+        status: state.map_or_default(|state| polls::describe_reading(state).to_owned()),
         late: state.is_some_and(polls::is_late),
-        fields: state.map(polls::summarize).unwrap_or_default(),
+        fields: state.map_or_default(polls::summarize),
     });
     api::SourceDetails {
         name: source.name.to_string(),

@@ -118,7 +118,7 @@ impl GatheringBatches {
         if members.len() < group.size {
             return Vec::new();
         }
-        self.0.remove(group).map(|(_, members)| members).unwrap_or_default()
+        self.0.remove(group).map_or_default(|(_, members)| members)
     }
 
     /// Removes and returns the effects that have waited long enough.

@@ -245,10 +245,7 @@ impl Dispatcher {
     /// Returns the operations that were answered since the last call, each with the system's notice about its end, if it sent one.
     #[doc(hidden)]
     pub fn take_api_notices(&self, connector: &str) -> BTreeMap<Arc<str>, Option<ApiNotice>> {
-        self.lanes
-            .get(connector)
-            .map(|(site, _)| std::mem::take(&mut *site.api_notices.lock()))
-            .unwrap_or_default()
+        self.lanes.get(connector).map_or_default(|(site, _)| std::mem::take(&mut *site.api_notices.lock()))
     }
 
     /// Returns the status of every connector, by name, with the queues of this node's shards.

@@ -75,7 +75,7 @@ impl TemplateError {
     pub fn suggest_fix(&self) -> String {
         let offer = |word: &str, names: &[String]| {
             let near = suggest(word, names.iter().map(String::as_str));
-            let question = near.map(|near| format!("did you mean `{near}`? Else ")).unwrap_or_default();
+            let question = near.map_or_default(|near| format!("did you mean `{near}`? Else "));
             format!("{question}choose from: {}", names.join(", "))
         };
         match self {

@@ -91,7 +91,7 @@ impl ApiEndWatch {
 }
 
 fn describe(end: &ApiEndInfo) -> String {
-    let link = end.link.as_ref().map(|link| format!(" See {link}")).unwrap_or_default();
+    let link = end.link.as_ref().map_or_default(|link| format!(" See {link}"));
     format!("{}. {}{link}", end.warning, ApiEndInfo::FIX)
 }
 

@@ -45,7 +45,7 @@ impl WatchSink for FindingRecorder {
         mask.collect_masked(finding.found, &mut masked);
         let amount = process.amount.as_ref().and_then(|fields| fields.read(&state));
         let (amount, currency) =
-            amount.map(|amount| (amount.value.0.to_string(), amount.currency)).unwrap_or_default();
+            amount.map_or_default(|amount| (amount.value.0.to_string(), amount.currency));
         let difference = (finding.verdict == WatchVerdict::Differs)
             .then(|| compute_difference(&effect.input, finding.found, &currency))
             .flatten();
@@ -64,7 +64,7 @@ impl WatchSink for FindingRecorder {
         // Only the last update of a subscriber counts.
         let write = find_subscription(&process, row).map_or_else(|| effect.id.to_string(), |_| String::new());
         let hash = Hash::of(format!("{}\0{write}", row.entity).as_bytes()).to_string();
-        let region = row.entity.region().map(|region| format!("@{region}:")).unwrap_or_default();
+        let region = row.entity.region().map_or_default(|region| format!("@{region}:"));
         let key = format!(
             "{region}{}:{}:{}:{}",
             effect.connector,

@@ -219,7 +219,7 @@ impl Maintenance {
         let next = checked.next.clone();
         let known = self.lock_checks().damage.len();
         for (nth, damage) in self.record_part(is_first, checked).into_iter().enumerate() {
-            let entity = damage.entity.as_ref().map(ToString::to_string).unwrap_or_default();
+            let entity = damage.entity.as_ref().map_or_default(ToString::to_string);
             tracing::error!(alarm = true, entity, problem = damage.problem, "the store is damaged");
             if known + nth < EXCEPTIONS_MAX {
                 let name = if entity.is_empty() { "store" } else { &entity };

@@ -115,7 +115,7 @@ impl Monitor {
         let names = self.host.catalog().names().into_iter().filter(|kind| !BUILTIN.contains(kind));
         let (counted, builtin): (Vec<_>, _) = (names.map(Arc::from).collect(), BUILTIN.map(Arc::from));
         let (mut cache, mut builtin_cache) = (CountCache::default(), CountCache::default());
-        for round in 0_u64.. {
+        for round in 0..=u64::MAX {
             let (began, as_of) = (Instant::now(), self.clock.now());
             match self.count(&counted, &mut cache).await {
                 Ok(board) => self.board_counts.write(board, as_of),

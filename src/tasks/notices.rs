@@ -97,7 +97,7 @@ impl Notifier {
                 self.clear_since.remove(&team);
                 continue;
             }
-            let exceptions = open.get(&team).map(Vec::as_slice).unwrap_or_default();
+            let exceptions = open.get(&team).map_or_default(Vec::as_slice);
             let is_clear = self.plan.notices.is_clear(&team, exceptions);
             let clear_for = self.measure_clear(&team, is_clear, now);
             if let Err(error) = self.notify_team(&entity, exceptions, clear_for, now).await {

@@ -310,7 +310,7 @@ impl Reconciler {
         if !only.is_empty() {
             return self.send_chosen(run, &state, plan, only).await;
         }
-        let after = state.field("after").map(Value::to_plain_text).unwrap_or_default();
+        let after = state.field("after").map_or_default(Value::to_plain_text);
         let dry_run = state.field("dry_run").and_then(Value::as_bool).unwrap_or(true);
         let kind = plan.how.kind.value.as_str();
         // The keys of a region's entities are adjacent, so a run of a region starts with the first and ends after the last of them.

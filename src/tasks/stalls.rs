@@ -201,7 +201,7 @@ fn describe_stall(status: &ConnectorStatus, now: Timestamp) -> Option<String> {
 
 impl StallWatch {
     pub async fn run(self) {
-        for round in 0_u64.. {
+        for round in 0..=u64::MAX {
             tokio::time::sleep(EVERY).await;
             if let Err(error) = Box::pin(self.look(round.is_multiple_of(SEARCH_EVERY))).await {
                 tracing::debug!(error, "stalled systems not checked; trying again");
@@ -374,7 +374,7 @@ impl StallWatch {
         let problem = format!(
             "{} {why} Waiting so far: {waiting}. Nothing is lost, and they go on by themselves.{}",
             status.title,
-            last.map(|last| format!(" The last attempt: {last}")).unwrap_or_default()
+            last.map_or_default(|last| format!(" The last attempt: {last}"))
         );
         report(&self.router, &key, Some(&problem), now).await.map_err(|error| error.to_string())
     }

@@ -81,7 +81,7 @@ pub struct TieOutRunner {
 
 /// Joins a name with the company's name and region, if it has them.
 fn qualify(name: &str, plan: &TieOutPlan) -> String {
-    let region = plan.region.as_ref().map(|region| format!("@{region}:")).unwrap_or_default();
+    let region = plan.region.as_ref().map_or_default(|region| format!("@{region}:"));
     if plan.company.is_empty() { region + name } else { format!("{region}{name}:{}", plan.company) }
 }
 
@@ -334,7 +334,7 @@ impl TieOutRunner {
     ) -> Result<String, TieOutError> {
         let blob = Blob::new(content.into(), None, None);
         self.blobs.write(region, &blob).await?;
-        let region = region.map(|region| format!("@{region}")).unwrap_or_default();
+        let region = region.map_or_default(|region| format!("@{region}"));
         Ok(format!("{}:{}{region}", blob.reference.size, blob.reference.hash))
     }
 

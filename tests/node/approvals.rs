@@ -155,7 +155,7 @@ async fn send_event(node: &Node, id: &str, mut body: Value) {
 
 async fn credit(node: &Node) -> (String, Value, String) {
     let entity = node.operate().entity(&EntityId::parse("credit/K1").unwrap()).await.unwrap();
-    let hold = entity.exceptions.first().map(|open| open.id.clone()).unwrap_or_default();
+    let hold = entity.exceptions.first().map_or_default(|open| open.id.clone());
     (entity.status, serde_json::from_str(entity.fields.get()).unwrap(), hold)
 }
 

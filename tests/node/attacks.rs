@@ -32,7 +32,6 @@ async fn node(more: &[&str], attack: impl AsyncFnOnce(&Node)) {
 }
 
 /// Sends messages one after the other, each on a connection of its own.
-#[expect(clippy::print_stderr, reason = "times for whoever runs it with --nocapture")]
 async fn messages_are_answered(node: &Node) {
     for number in 0..10 {
         let mut body = scan_event(&format!("P{number}"), "depot");

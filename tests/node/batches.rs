@@ -152,7 +152,7 @@ async fn command(node: &Node, name: &str, text: &str) -> (Option<i32>, Value) {
 /// Returns a report's row counts and the lines that it names.
 fn sums(report: &Value) -> ([u64; 5], Vec<u64>) {
     let counts = ["rows", "accepted", "duplicate", "quarantined", "rejected"];
-    let lines = report["lines"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let lines = report["lines"].as_array().map_or_default(Vec::as_slice);
     let lines = lines.iter().map(|row| row["line"].as_u64().unwrap()).collect();
     (counts.map(|name| report[name].as_u64().unwrap_or_else(|| panic!("{report}"))), lines)
 }

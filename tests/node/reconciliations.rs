@@ -279,7 +279,7 @@ async fn a_person_takes_one_side_or_has_it_approved() {
 
     let state_of = async |key: &str| {
         let item = list().await.items.into_iter().find(|item| item.key == key);
-        item.map(|item| item.state).unwrap_or_default()
+        item.map_or_default(|item| item.state)
     };
     let take = async |who: &str, key: &str, side: Side| {
         let (system, process) = ("depot".to_owned(), "part".to_owned());

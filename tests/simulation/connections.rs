@@ -353,7 +353,7 @@ impl World {
 }
 
 fn text(state: &State, field: &str) -> String {
-    state.field(field).map(Value::to_plain_text).unwrap_or_default()
+    state.field(field).map_or_default(Value::to_plain_text)
 }
 
 #[tokio::test(start_paused = true)]

@@ -211,7 +211,7 @@ impl World {
             renew_every: Duration::from_hours(1),
             lease: Duration::from_hours(100),
             regions: self.regions.clone(),
-            region: Some(Region("eu".into())).filter(|_| !self.regions.is_empty()),
+            region: (!self.regions.is_empty()).then_some(Region("eu".into())),
             ..HostConfig::new(name)
         };
         let bell = Arc::new(DispatcherWaker::default());

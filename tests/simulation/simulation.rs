@@ -6,7 +6,6 @@
 //! SIM_SEEDS=5000 SIM_FIRST=300 cargo test --workspace --test simulation every_seed    more seeds
 //! SIM_SEED=17 cargo test --workspace --test simulation every_seed -- --nocapture    one seed, with all that happens in it
 //! ```
-#![expect(clippy::print_stdout, reason = "what a run showed, for whoever asked for it")]
 
 mod book;
 mod bugs;

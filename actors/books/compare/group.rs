@@ -114,7 +114,7 @@ pub(super) struct RecordGroup {
 }
 
 pub(super) fn to_tax_key(tax: Option<&BookedTax>) -> TaxKey {
-    tax.map(|tax| (tax.countries.first().cloned().unwrap_or_default(), tax.rate)).unwrap_or_default()
+    tax.map_or_default(|tax| (tax.countries.first().cloned().unwrap_or_default(), tax.rate))
 }
 
 impl RecordGroup {
@@ -239,7 +239,7 @@ impl RecordGroup {
             let first = || self.posts.first().map(|post| (post.amount, &post.row.0));
             let found = self.sum_main(false).or_else(|| self.sum_main(true)).or_else(first);
             let part = |amount: Decimal| if self.misapplied.is_zero() { amount } else { self.misapplied };
-            found.map(|(amount, currency)| (part(amount).abs(), currency.clone())).unwrap_or_default()
+            found.map_or_default(|(amount, currency)| (part(amount).abs(), currency.clone()))
         };
         let causes = [
             (self.cause.unwrap_or(of_amounts), find(&|kind| *kind == self.main)),

@@ -223,8 +223,7 @@ impl<'f> TieOutSheet<'f> {
         effects: BTreeMap<RowKey, Decimal>,
     ) {
         let (amount, currency) = stake
-            .map(|(amount, currency)| (write_amount(amount.abs(), currency), currency.to_owned()))
-            .unwrap_or_default();
+            .map_or_default(|(amount, currency)| (write_amount(amount.abs(), currency), currency.to_owned()));
         self.findings.push(TieOutFinding {
             id: identify(&format!("{} {summary} {amount} {currency}", self.inputs.month)),
             cause,

@@ -52,7 +52,7 @@ pub(super) fn state_taxes(
     if is_home && rates.iter().all(is_known) && range.contains(total) {
         return adopt();
     }
-    vec![(to_key(Some(*low).filter(|_| low == high)), range.clamp(total))]
+    vec![(to_key((low == high).then_some(*low)), range.clamp(total))]
 }
 
 /// The tax that amounts may include, if only their rates are known.

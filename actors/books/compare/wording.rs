@@ -33,7 +33,7 @@ pub(super) fn write_time(inputs: MonthInputs<'_>, at: Timestamp) -> String {
 pub(super) fn identify_row((currency, kind): &RowKey) -> String {
     match kind {
         RowKind::Tax((country, rate)) => {
-            format!("tax:{country}:{}:{currency}", rate.map(|rate| rate.to_string()).unwrap_or_default())
+            format!("tax:{country}:{}:{currency}", rate.map_or_default(|rate| rate.to_string()))
         }
         RowKind::GiftCards => format!("gift_cards:{currency}"),
         _ => format!("{}:{currency}", format!("{kind:?}").to_lowercase()),
@@ -176,8 +176,8 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         number: origin.number.to_string(),
         id: origin.id.to_string(),
         day: day.to_string(),
-        amount: money.map(|money| write_amount(money.amount, money.currency())).unwrap_or_default(),
-        currency: money.map(|money| money.currency().to_owned()).unwrap_or_default(),
+        amount: money.map_or_default(|money| write_amount(money.amount, money.currency())),
+        currency: money.map_or_default(|money| money.currency().to_owned()),
         link: resolve_link(
             facts.addresses.get(&origin.system).map_or("", String::as_str),
             &origin.link.to_text(),
@@ -330,8 +330,7 @@ pub(super) fn summarize(
     let write = |is_booked| {
         group
             .sum_main(is_booked)
-            .map(|(amount, currency)| format!("{} {currency}", write_amount(amount, currency)))
-            .unwrap_or_default()
+            .map_or_default(|(amount, currency)| format!("{} {currency}", write_amount(amount, currency)))
             .trim()
             .to_owned()
     };

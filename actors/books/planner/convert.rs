@@ -163,7 +163,7 @@ impl SaleFacts {
             cancelled: None,
             payments: report.read_all("payments", |one| read_payment(one, read_day(one)?, &total))?,
             refunds: report.read_all("refunds", |one| read_refund(one, read_day(one)?, &total))?,
-            withdrawals: Some(report.read_all("withdrawn", read_withdrawal)?).filter(|_| !is_unnamed),
+            withdrawals: (!is_unnamed).then_some(report.read_all("withdrawn", read_withdrawal)?),
             since: None,
             lines,
             total,
@@ -307,7 +307,7 @@ fn write_order_line(line: &SaleLine, sale: &SaleFacts) -> Value {
     let mut stated = orders.filter_map(|order| order.get("lines")?.as_list()).flatten();
     let original = line.place.and_then(|place| stated.nth(place)?.as_map());
     let mut members = original.cloned().unwrap_or_default();
-    let number = sale.order.get("number").map(Value::to_plain_text).unwrap_or_default();
+    let number = sale.order.get("number").map_or_default(Value::to_plain_text);
     members.entry("description".into()).or_insert_with(|| format!("Change of order {number}").into());
     members.remove("discount");
     members.extend(line.write().as_map().cloned().unwrap_or_default());

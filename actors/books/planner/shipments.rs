@@ -123,7 +123,7 @@ impl SalePlanner<'_> {
             if !is_unbilled(&goods) && (place < last || whole_day.is_some()) {
                 continue;
             }
-            let day = Some(day).filter(|_| is_unbilled(&goods) || !books.is_invoiced());
+            let day = (is_unbilled(&goods) || !books.is_invoiced()).then_some(day);
             if goods == ordered {
                 return whole(day);
             }

@@ -162,7 +162,7 @@ impl<'a> Draft<'a> {
                 report.replica.needs_reading |= seen.is_err() || read_id(record.get("merged_into")).is_some();
                 self.take_hint(
                     &mut report,
-                    &seen.map(Iterator::collect).unwrap_or_default(),
+                    &seen.map_or_default(Iterator::collect),
                     &look_up(record, "revision"),
                 );
             }

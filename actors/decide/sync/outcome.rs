@@ -26,7 +26,7 @@ impl Draft<'_> {
         outcome: &Outcome,
     ) -> Result<Verdict, Rejection> {
         let (system, call) = (&subscription.system, SyncCall::of(subscription, effect));
-        let digest = self.sync_status(system).map(|known| known.digest).unwrap_or_default();
+        let digest = self.sync_status(system).map_or_default(|known| known.digest);
         let mut replica = self.load_replica(system);
         let is_refused = outcome.class == OutcomeClass::Failed;
         let can_read = subscription.read.is_some() && self.find_id(system).is_some();
@@ -197,7 +197,7 @@ impl Draft<'_> {
         match failed.map_or(SyncCall::Write, |effect| SyncCall::of(subscription, effect)) {
             SyncCall::Write => {
                 let wanted = self.compute_copy(subscription, &mut replica).ok().flatten();
-                for (path, value) in wanted.map(|wanted| wanted.differing).unwrap_or_default() {
+                for (path, value) in wanted.map_or_default(|wanted| wanted.differing) {
                     // The value that the system still has is no edit when it is reported again.
                     replica.agree(&path, &value, &replica.find_held(&path));
                 }

@@ -159,7 +159,7 @@ impl Draft<'_> {
             fields.get(IDS).and_then(Value::as_map).into_iter().flatten().filter(|(_, id)| !id.is_blank())
         {
             let stored = data.get("systems").and_then(|systems| systems.get(system));
-            self.absorb_id(system, id, stored.map(Replica::from_value).unwrap_or_default());
+            self.absorb_id(system, id, stored.map_or_default(Replica::from_value));
         }
         let told = Value::map([("from", look_up(data, "from")), ("fields", fields)]);
         self.trigger(&Trigger::Message(MERGED.into()), &Payload::from_data(told)).map(drop)

@@ -298,8 +298,7 @@ impl<'a> Evaluator<'a> {
             ))),
         };
         let found = if key.is_map() {
-            let columns =
-                key.elements().map(|columns| columns.iter().collect::<Vec<_>>()).unwrap_or_default();
+            let columns = key.elements().map_or_default(|columns| columns.iter().collect::<Vec<_>>());
             let wanted = columns.iter().filter_map(|column| Some((cell(column), key.item(column)?)));
             let wanted = wanted.map(|(column, value)| Ok((column?, cell(&value)?)));
             let wanted = wanted.collect::<Result<Vec<(SmolStr, SmolStr)>, EvalFault>>()?;

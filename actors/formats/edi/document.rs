@@ -202,7 +202,7 @@ impl<'g> ContentReader<'g, '_> {
                 }
             }
         }
-        let counts = self.open.pop().map(|level| level.counts).unwrap_or_default();
+        let counts = self.open.pop().map_or_default(|level| level.counts);
         for (item, _) in items.iter().zip(counts).skip(first).filter(|(_, count)| *count == 0) {
             if item.is_required {
                 self.report(item.tag(), ContentMistake::MissingSegment, None);

@@ -83,7 +83,7 @@ pub(super) fn apply(guide: &Guide, members: &mut Entries) -> Result<(), String> 
     let checked = apply_within(&guide.items, &mut document, &read)
         .and_then(|()| guide.rules.apply(&mut document, &read));
     remove_private(&guide.items, &mut document);
-    *members = to_members(&mut document).map(std::mem::take).unwrap_or_default();
+    *members = to_members(&mut document).map_or_default(std::mem::take);
     checked
 }
 

@@ -41,7 +41,7 @@ pub(super) struct UnreadValue {
 impl UnreadValue {
     /// Names it as `ignore` of a guide would, and says where it is.
     pub(super) fn describe(&self) -> String {
-        let place = self.place.map(|place| format!(".{place}")).unwrap_or_default();
+        let place = self.place.map_or_default(|place| format!(".{place}"));
         format!("`{}{place}` in segment {}", self.tag, self.position)
     }
 

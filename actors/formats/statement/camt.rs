@@ -407,7 +407,7 @@ fn read_line(
     }
     let (text, details) = (join_texts(read_remittance(transfer)), join_texts(details));
     let (text, details) = if text.is_empty() { (details, text) } else { (text, details) };
-    let code = codes.iter().find(|code| !code.is_empty()).map(|code| code.join("/")).unwrap_or_default();
+    let code = codes.iter().find(|code| !code.is_empty()).map_or_default(|code| code.join("/"));
     let account = if amount < Decimal::ZERO {
         ["RltdPties/CdtrAcct/Id/IBAN", "RltdPties/CdtrAcct/Id/Othr/Id"]
     } else {

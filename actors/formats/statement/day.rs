@@ -169,7 +169,7 @@ impl EntryFacts {
     fn write(&self, rows: &mut String) {
         let Self { id, amount, reference, text, party, division, doubt, within, .. } = self;
         let (kind, notified) = (self.kind.name(), u8::from(self.is_notified));
-        let before = self.before.map(|before| before.to_string()).unwrap_or_default();
+        let before = self.before.map_or_default(|before| before.to_string());
         let former_ids = self.former_ids.join(" ");
         let marks = self.marks.iter().map(|mark| format!("{mark:x}")).collect::<Vec<_>>().join(" ");
         let _ = writeln!(

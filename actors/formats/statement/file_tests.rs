@@ -146,7 +146,7 @@ fn overlapping_exports_without_ids_count_each_transfer_once() {
         let parts = file.statements[0].split_days();
         let outcome = known.recognize(&parts[0]);
         new.push(outcome.list_new_ids().len());
-        known.add(&outcome.to_record().map(|record| record.entries).unwrap_or_default()).unwrap();
+        known.add(&outcome.to_record().map_or_default(|record| record.entries)).unwrap();
         assert!(outcome.into_lines().all(|(_, doubt)| doubt.is_none()));
     }
     assert_eq!(new, [1, 1, 1, 0]);

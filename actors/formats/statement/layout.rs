@@ -207,7 +207,7 @@ pub(super) fn add_words<T: Copy>(
 ) {
     let Some(mut fields) = fields else { return };
     for (key, meaning) in meanings {
-        let listed = fields.optional(key).map(|item| read_texts(&item)).unwrap_or_default();
+        let listed = fields.optional(key).map_or_default(|item| read_texts(&item));
         // `+` and `-` are words too.
         words.extend(listed.iter().map(|word| (fold_cell(word), *meaning)));
     }
@@ -237,7 +237,7 @@ impl BankLayout {
         }
         layout.former_account.take_if(|former| *former == layout.account);
         layout.known_by.extend(top.texts("known_by").iter().map(|name| fold_word(&name.value)));
-        let ignored = top.optional("ignore").map(|names| read_texts(&names)).unwrap_or_default();
+        let ignored = top.optional("ignore").map_or_default(|names| read_texts(&names));
         layout.ignored = ignored.iter().map(|name| fold_word(name)).collect();
         layout.read_notations(&mut top);
         if let Some(mut columns) = top.optional_map("columns") {

@@ -56,9 +56,8 @@ fn write_document(id: &str, balances: Option<(i64, i64)>, entries: &str) -> Stri
         format!("<Bal><Tp><CdOrPrtry><Cd>{code}</Cd></CdOrPrtry></Tp>{}</Bal>", write_money(amount))
     };
     let name = if balances.is_some() { "Stmt" } else { "Ntfctn" };
-    let balances = balances
-        .map(|(opening, closing)| balance("OPBD", opening) + &balance("CLBD", closing))
-        .unwrap_or_default();
+    let balances =
+        balances.map_or_default(|(opening, closing)| balance("OPBD", opening) + &balance("CLBD", closing));
     format!(
         "<Document><B><{name}><Id>{id}</Id><Acct><Id><IBAN>{IBAN}</IBAN></Id></Acct>{balances}\n{entries}</{name}></B></Document>"
     )

@@ -76,7 +76,7 @@ impl<'f> DocumentWriter<'f> {
         entries: &Entries,
         order: &MemberOrder,
     ) -> Result<(), String> {
-        let declared = self.format.order.get(parent).map(Vec::as_slice).unwrap_or_default();
+        let declared = self.format.order.get(parent).map_or_default(Vec::as_slice);
         let place = |name: &str| {
             let in_format = declared.iter().position(|known| known == name).map(|place| (0, place));
             let written = || order.0.iter().position(|(known, _)| known == name).map(|place| (1, place));

@@ -133,7 +133,7 @@ impl BlobRef {
     /// # Errors
     /// The region is not a valid part of a key.
     pub fn locate_chunk(&self, region: Option<&str>, index: usize) -> Result<EntityId, IdError> {
-        let prefix = region.map(|region| format!("@{region}:")).unwrap_or_default();
+        let prefix = region.map_or_default(|region| format!("@{region}:"));
         EntityId::new(BLOB, &format!("{prefix}{}.{index}", self.hash))
     }
 }

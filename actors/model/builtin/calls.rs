@@ -14,7 +14,7 @@ pub const KEPT_CALLS_MAX: u64 = 100;
 
 /// Returns the entity that keeps the calls of `record`. It is in the same region.
 pub fn locate_calls(record: &EntityId) -> EntityId {
-    let region = record.region().map(|region| format!("@{region}:")).unwrap_or_default();
+    let region = record.region().map_or_default(|region| format!("@{region}:"));
     let hash = Hash::of(record.to_string().as_bytes()).to_string();
     EntityId::new(KEPT_CALLS, &format!("{region}{}", &hash[..32])).expect("a region and a hash are a key")
 }

@@ -91,7 +91,7 @@ impl QuarantinedMessage {
         }
         let digest: [u8; 32] = hash.finalize().into();
         let first = *digest.first_chunk().expect("a digest has more than 16 bytes");
-        let bound = self.region.as_ref().map(|region| format!("@{region}:")).unwrap_or_default();
+        let bound = self.region.as_ref().map_or_default(|region| format!("@{region}:"));
         EntityId::new(QUARANTINE, &format!("{bound}{}:{:032x}", self.class, u128::from_be_bytes(first)))
     }
 

@@ -98,8 +98,8 @@ impl SharedDefinitions {
 
     fn parse_operation(&self, item: &Item<'_>) -> Option<RoleOperation> {
         let mut fields = item.fields()?;
-        let input = fields.require("input").map(|item| self.parse_type(&item)).unwrap_or_default();
-        let returns = fields.require("returns").map(|item| self.parse_type(&item)).unwrap_or_default();
+        let input = fields.require("input").map_or_default(|item| self.parse_type(&item));
+        let returns = fields.require("returns").map_or_default(|item| self.parse_type(&item));
         let is_optional = fields.boolean("optional", false);
         fields.finish();
         Some(RoleOperation { input, returns, is_optional, is_offered: false })

@@ -115,7 +115,7 @@ impl TypeParser<'_, '_> {
             YamlKind::Text(words) if words.contains('|') => DataType::Text,
             YamlKind::Text(name) => self.resolve(name, item),
             YamlKind::List(items) if items.len() == 1 => {
-                DataType::List(Arc::new(item.list().map(|items| self.parse(&items[0])).unwrap_or_default()))
+                DataType::List(Arc::new(item.list().map_or_default(|items| self.parse(&items[0]))))
             }
             YamlKind::Map(_) => {
                 let mut shape = BTreeMap::new();

@@ -62,7 +62,7 @@ pub(super) fn read(bytes: &[u8], content_type: Option<&str>) -> Result<ParsedBod
 /// UTF-8.
 fn decode<'b>(bytes: &'b [u8], content_type: Option<&str>) -> (Cow<'b, str>, Option<&'static str>) {
     let utf_16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]]));
+        let units = bytes.as_chunks::<2>().0.iter().map(|pair| unit([pair[0], pair[1]]));
         let text = char::decode_utf16(units).map(|char| char.unwrap_or(char::REPLACEMENT_CHARACTER));
         (Cow::Owned(text.collect()), Some("is UTF-16, not UTF-8"))
     };

@@ -102,11 +102,7 @@ fn order(key: &str, total: &str) -> Order {
 }
 
 fn amount(row: &ExceptionRow) -> String {
-    row.context
-        .amount
-        .as_ref()
-        .map(|amount| format!("{} {}", amount.value.0, amount.currency))
-        .unwrap_or_default()
+    row.context.amount.as_ref().map_or_default(|amount| format!("{} {}", amount.value.0, amount.currency))
 }
 
 #[test]

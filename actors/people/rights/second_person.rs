@@ -104,7 +104,7 @@ impl SecondPerson {
                 let mut fields = item.fields()?;
                 asked.who = fields.optional("who").and_then(|who| read_condition(&who, names, processes));
                 asked.within = read_within(&mut fields);
-                asked.owner = fields.optional_text("owner").map(|team| team.value.into()).unwrap_or_default();
+                asked.owner = fields.optional_text("owner").map_or_default(|team| team.value.into());
                 fields.finish();
                 Some(asked)
             }

@@ -86,7 +86,7 @@ impl ProcessParser {
             of: of.and_then(|of| reading::compile_expr(&of, &names)),
             filter: filter.and_then(|filter| reading::compile_guard(&filter, &names)),
             options: fields.optional("choices").map_or(OptionSource::Any, |item| self.parse_options(&item)),
-            help: fields.optional_text("help").map(|help| help.value).unwrap_or_default(),
+            help: fields.optional_text("help").map_or_default(|help| help.value),
             ..plain
         };
         fields.finish();
@@ -200,7 +200,7 @@ impl ProcessParser {
             name.refuse(item.reader(), message, format!("write at most {WORDS_MAX} letters, e.g. `Approve`"));
         }
         let confirm = fields.optional_map("confirm").and_then(|confirm| self.parse_confirmation(confirm));
-        let label = fields.optional_text("label").map(|label| label.value).unwrap_or_default();
+        let label = fields.optional_text("label").map_or_default(|label| label.value);
         let command = fields.optional_text("command");
         self.refuse_flow(fields, &["to", "cancel", "call"]);
         let onward = if self.rules.is_some() { "answer" } else { "to" };

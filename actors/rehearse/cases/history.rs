@@ -278,7 +278,7 @@ impl<'a> StepWriter<'a> {
                 let earlier =
                     self.state.pending.range(..outcome.effect).filter(|(_, effect)| effect.name == *name);
                 let nth = i64::try_from(earlier.count() + 1).ok().filter(|nth| *nth > 1);
-                let detail = Some(&outcome.detail).filter(|_| outcome.class != OutcomeClass::Ok);
+                let detail = (outcome.class != OutcomeClass::Ok).then_some(&outcome.detail);
                 let mut step = vec![
                     ("when", Value::from(format!("{name}.{}", outcome.class.word()))),
                     ("nth", nth.map_or(Value::Null, Value::Int)),

@@ -152,7 +152,7 @@ impl Guard {
     fn check_rate(&self, who: &Principal) -> Result<(), HttpProblem> {
         let Some(limits) = self.find_limits(who) else { return Ok(()) };
         limits.count_request(self.0.clock.now()).map_err(|wait| {
-            let rate = limits.rate.map(String::from).unwrap_or_default();
+            let rate = limits.rate.map_or_default(String::from);
             let detail = format!("`{}` has exceeded its rate of {rate}; wait as `Retry-After` says", who.0);
             HttpProblem::new(StatusCode::TOO_MANY_REQUESTS, "rate-limited", "Too many requests", detail)
                 .retry_after(wait.as_secs() + u64::from(wait.subsec_nanos() > 0))

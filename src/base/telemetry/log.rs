@@ -37,7 +37,7 @@ pub fn start(log: LogSettings) -> Result<(), AlreadyStarted> {
     }
     .map_err(AlreadyStarted)?;
     std::panic::set_hook(Box::new(|panic| {
-        let place = panic.location().map(ToString::to_string).unwrap_or_default();
+        let place = panic.location().map_or_default(ToString::to_string);
         // A formatted message may contain data, so only constant ones are logged.
         let text = panic.payload().downcast_ref::<&'static str>().copied().unwrap_or("see the place");
         let backtrace = Backtrace::capture();

@@ -20,8 +20,7 @@ impl ToolBackend for Client {
                 None => self.get(&path, &query).await,
             };
             // Without the fix, which tells people where to find the node's own token.
-            let explain =
-                |error: CliError| error.explanation().map(|why| why.message.clone()).unwrap_or_default();
+            let explain = |error: CliError| error.explanation().map_or_default(|why| why.message.clone());
             answer.map(|json| json.get().to_owned()).map_err(explain)
         })
     }

@@ -287,7 +287,7 @@ fn render_step(step: &PackageStep, out: Printer) -> String {
         (false, false) => format!("{package} {from} → {to}"),
     };
     let notes = step.notes.iter().map(|one| {
-        let mark = one.fixes.map(|kind| format!("Fixes a fault with {kind}. ")).unwrap_or_default();
+        let mark = one.fixes.map_or_default(|kind| format!("Fixes a fault with {kind}. "));
         let text = format!("  - {}", wrap(&format!("{mark}{}", one.note), 4).trim_start());
         if one.fixes.is_some() { out.paint(Style::Odd, &text) } else { text }
     });

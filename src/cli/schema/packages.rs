@@ -147,7 +147,7 @@ fn describe_hook(hook: &PackageHook) -> String {
 }
 
 fn describe_part(with: Option<&str>) -> String {
-    with.map(|part| format!(" Needs `{part}`.")).unwrap_or_default()
+    with.map_or_default(|part| format!(" Needs `{part}`."))
 }
 
 fn render_signature(name: &str, hook: &PackageHook) -> String {

@@ -30,7 +30,7 @@ fn read_cell(row: &Row, column: usize) -> String {
 
 /// Returns the lines below the header, and the places of the columns `row` and `decision`.
 fn find_table(text: &str) -> Option<(Vec<Row>, usize, usize)> {
-    [b',', b';', b'\t', b'|'].into_iter().find_map(|delimiter| {
+    (*b",;\t|").into_iter().find_map(|delimiter| {
         let mut splitter = RowSplitter::new(RowFormat::Csv { delimiter }, 1);
         splitter.push(text.as_bytes());
         splitter.end();

@@ -150,13 +150,13 @@ pub(super) async fn preview(
 }
 
 fn describe_unread(forecast: &OrderForecast, system: &str) -> LedgerOrder {
-    let read = |path| forecast.order.path(path).map(Value::to_plain_text).unwrap_or_default();
+    let read = |path| forecast.order.path(path).map_or_default(Value::to_plain_text);
     let total = forecast.order.get("total").and_then(MoneyAmount::from_value);
     LedgerOrder {
         system: system.to_owned(),
         number: read("number"),
         placed: read("date"),
-        total: total.map(|total| total.round().amount.to_string()).unwrap_or_default(),
+        total: total.map_or_default(|total| total.round().amount.to_string()),
         currency: read("total.currency"),
         ..LedgerOrder::default()
     }

@@ -101,7 +101,7 @@ impl RoleClient {
 
     fn read_answer(&self, answer: &WireResponse) -> Result<RoleSession, String> {
         let body = read_body(&BodyFormat::of(FormatKind::Xml), &answer.body, &answer.headers);
-        let body = body.map(|read| read.value).unwrap_or_default();
+        let body = body.map_or_default(|read| read.value);
         if answer.status != 200 {
             return Err(explain_refusal(answer.status, &body));
         }

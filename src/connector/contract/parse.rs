@@ -96,11 +96,11 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     };
     let name = fields.text("connector").and_then(|name| check_name(root, name));
     let title = fields.optional_text("title").map(|title| title.value);
-    let class = fields.optional_map("class").map(ServiceClass::read).unwrap_or_default();
+    let class = fields.optional_map("class").map_or_default(ServiceClass::read);
     let watch = watch_mode::parse(&mut fields);
     let owner = fields.map("owner").map(reading::parse_owner);
     let base_url = fields.require("base_url").and_then(|item| parse_base_url(&item, switches, protocols));
-    let auth = fields.require("auth").map(|item| parse_auth(&item, switches)).unwrap_or_default();
+    let auth = fields.require("auth").map_or_default(|item| parse_auth(&item, switches));
     let session = fields.optional_map("session").and_then(parse_session);
     if session.is_some() && auth.signs_requests() {
         let fix = "delete `session`, or choose another scheme";
@@ -135,7 +135,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     if let (Some(_), Some(scheme)) = (base_url.as_ref().and_then(Setting::as_written), &auth.auth) {
         publish::check(root, spec, scheme, auth.certificate.is_some());
     }
-    let team = owner.as_ref().map(|owner| owner.team.clone()).unwrap_or_default();
+    let team = owner.as_ref().map_or_default(|owner| owner.team.clone());
     let subscribes =
         parse_subscriptions(fields.optional_entries("subscribes"), name.as_deref(), &team, &operations);
     let reconcile = super::reconcile::read(&mut fields);

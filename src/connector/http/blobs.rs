@@ -116,7 +116,7 @@ pub async fn store_answer(
 ) -> Result<(), DeliverError> {
     let content_type = answer.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let detached = choose_format(format, answer).detach(&answer.body, answer.body.len(), content_type);
-    for blob in detached.map(|(_, blobs)| blobs).unwrap_or_default() {
+    for blob in detached.map_or_default(|(_, blobs)| blobs) {
         store.write(region, &blob).await?;
     }
     Ok(())

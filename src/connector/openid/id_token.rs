@@ -53,9 +53,8 @@ impl<'t> IdToken<'t> {
             Some(Timestamp(i64::try_from(seconds).ok()?.checked_mul(1_000)?))
         };
         let audience = self.claims.get("aud");
-        let audience = audience
-            .map(|aud| aud.as_list().unwrap_or_else(|| std::slice::from_ref(aud)))
-            .unwrap_or_default();
+        let audience =
+            audience.map_or_default(|aud| aud.as_list().unwrap_or_else(|| std::slice::from_ref(aud)));
         if text("iss") != Some(expected.issuer) {
             return Err("its id token is from another provider");
         }

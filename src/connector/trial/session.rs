@@ -228,7 +228,7 @@ impl<'a, L: Fn(&str) -> Option<String>> TrialSession<'a, L> {
                     (Ok(result), None, Some(lost)) if !operation.is_read => {
                         lost.push((call.path.clone(), call.input.clone(), result));
                         return Ok(TrialPass::Lost(
-                            operation.probe.as_ref().map(|probe| probe.after).unwrap_or_default(),
+                            operation.probe.as_ref().map_or_default(|probe| probe.after),
                         ));
                     }
                     (Ok(result), Some(earlier), _)

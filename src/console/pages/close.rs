@@ -153,7 +153,7 @@ async fn render_page(
             }
             (totals::render_totals(&list.totals, Some(&list.to_name())))
             p.facts {
-                @let until = list.month_after.as_ref().map(|after| format!("&until={after}-01")).unwrap_or_default();
+                @let until = list.month_after.as_ref().map_or_default(|after| format!("&until={after}-01"));
                 @if !list.totals.is_empty() {
                     a href=(format!("/evidence.zip?since={}{until}", list.period.first)) { "Signed evidence of the month" }
                 }

@@ -177,7 +177,7 @@ mod tests {
             let amount = row
                 .split_once(' ')
                 .map(|(value, currency)| Money { value: value.into(), currency: currency.into() });
-            (label == AMOUNT).then(|| amount.map(ColumnValue::Amount).unwrap_or_default())
+            (label == AMOUNT).then(|| amount.map_or_default(ColumnValue::Amount))
         };
         let sort = |by: &str| {
             ListOrder(Some(by.into())).sort(vec!["", "15000 JPY", "9.5 EUR", "100 EUR"], find).ok()

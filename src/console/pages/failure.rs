@@ -79,7 +79,7 @@ fn is_own_form(parts: &Parts, typed: &Bytes) -> bool {
 
 async fn read_pairs(parts: Parts, typed: Bytes) -> Vec<(String, String)> {
     let read = Request::from_parts(parts, Body::from(typed)).extract::<Form<Vec<(String, String)>>, _>();
-    read.await.map(|Form(pairs)| pairs).unwrap_or_default()
+    read.await.map_or_default(|Form(pairs)| pairs)
 }
 
 /// Keeps a form whose session has ended. The person signs in beside it, which works with an identity provider too.

@@ -92,7 +92,7 @@ fn render_results(
     rows: &[ListRow<FoundRecord>],
 ) -> Html {
     let (shown, path) = (ColumnSet::of(rows, false), format!("/search?q={}", encode(text)));
-    let sort = order.0.as_ref().map(|sort| format!("&sort={}", encode(sort))).unwrap_or_default();
+    let sort = order.0.as_ref().map_or_default(|sort| format!("&sort={}", encode(sort)));
     let heading = |label: &str| order.render_heading(&path, label, false);
     html! {
         h1 { "Search" }

@@ -43,7 +43,7 @@ pub(super) async fn finish(
     backend: Backend,
     answer: Result<Query<BTreeMap<String, String>>, QueryRejection>,
 ) -> Response {
-    let answer = answer.map(|Query(answer)| answer).unwrap_or_default();
+    let answer = answer.map_or_default(|Query(answer)| answer);
     let mut is_guess = false;
     let (status, title, text) = match backend.operate.finish_sign_in(&answer).await {
         Ok(system) => {

@@ -67,7 +67,7 @@ pub(super) async fn finish(
     answer: Result<Query<BTreeMap<String, String>>, QueryRejection>,
 ) -> Response {
     let Some(sign_on) = backend.guard.sign_on() else { return Redirect::to("/exceptions").into_response() };
-    let answer = answer.map(|Query(answer)| answer).unwrap_or_default();
+    let answer = answer.map_or_default(|Query(answer)| answer);
     match sign_on.finish(&answer, read_cookie(&headers, ATTEMPT)).await {
         Ok((session, to)) => {
             audit_session(&backend, &session, &format!("signed in with {}", sign_on.title())).await;

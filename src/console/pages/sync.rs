@@ -394,7 +394,7 @@ fn render_plan(sync: &FirstSync, plan: &SyncPlan, may: bool) -> Html {
                     td { (part.system) }
                     td.num { "up to " (group_digits(part.update)) }
                     td.num { "about " (group_digits(part.requests)) }
-                    td.num { (part.requests_per_day.map(group_digits).unwrap_or_default()) }
+                    td.num { (part.requests_per_day.map_or_default(group_digits)) }
                     td { (part.describe_duration()) }
                 } } }
             }

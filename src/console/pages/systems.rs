@@ -125,7 +125,7 @@ pub(super) async fn show_systems(
         rights.insert(connector.name.as_str(), of);
     }
     // The page is also for days on which a part of the cluster does not answer.
-    let sources = backend.operate.sources().await.map(|page| page.items).unwrap_or_default();
+    let sources = backend.operate.sources().await.map_or_default(|page| page.items);
     Ok(HtmlPage::new("Systems", Some(&visitor), &render_page(&systems, &rights, &sources)))
 }
 

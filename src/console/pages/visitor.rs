@@ -187,7 +187,7 @@ fn forbidden(detail: impl Into<String>) -> HttpProblem {
 fn cookie_name(headers: &HeaderMap, purpose: &str) -> String {
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());
     let port = host.and_then(|host| host.parse::<http::uri::Authority>().ok()?.port_u16());
-    format!("syncline_{purpose}{}", port.map(|port| format!("_{port}")).unwrap_or_default())
+    format!("syncline_{purpose}{}", port.map_or_default(|port| format!("_{port}")))
 }
 
 /// Returns the value of a cookie of ours, e.g. of the session.

@@ -36,8 +36,7 @@ pub(super) fn add_all(all: &mut ChannelList, integration: &Integration) {
 }
 
 fn describe_channel(source: &SourceDef, integration: &Integration) -> Value {
-    let name =
-        |connector: &str| integration.connectors.get(connector).map(name_connector).unwrap_or_default();
+    let name = |connector: &str| integration.connectors.get(connector).map_or_default(name_connector);
     let mut ways = Vec::new();
     if source.sends {
         let path = format!("/hooks/{}", source.name);

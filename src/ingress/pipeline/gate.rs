@@ -282,7 +282,7 @@ fn check_rules(
         let problem = match condition.eval_bool(about) {
             Ok(true) => return Ok(()),
             Ok(false) => {
-                let mask = |name| about.get(name).map(|value| source.mask.redact(value)).unwrap_or_default();
+                let mask = |name| about.get(name).map_or_default(|value| source.mask.redact(value));
                 let (body, outer) = (mask("body"), mask("outer"));
                 describe_breach(rule, condition, &about.clone().with("body", &body).with("outer", &outer))
             }

@@ -104,8 +104,7 @@ impl VerifiedRequest<'_> {
             meant_for: "".into(),
             drift: Value::Null,
             headers: context.headers.get().clone(),
-            content: self
-                .mask_content(&self.parse_message(message).map(|read| read.value).unwrap_or_default()),
+            content: self.mask_content(&self.parse_message(message).map_or_default(|read| read.value)),
             evidence: Some(self.build_evidence(message, context)),
             correlation_id: "".into(),
             traceparent: context.traceparent.clone(),
@@ -169,7 +168,7 @@ impl QuarantineReason {
     }
 
     pub(super) fn from_change(reason: String, meant_for: Option<EntityId>) -> Self {
-        let meant_for = meant_for.map(|entity| entity.to_string().into()).unwrap_or_default();
+        let meant_for = meant_for.map_or_default(|entity| entity.to_string().into());
         Self { class: super::shapes::CHANGED, reason, drift: Value::Null, meant_for }
     }
 
@@ -178,7 +177,7 @@ impl QuarantineReason {
             GateError::Schema { drift, .. } => Value::list(drift.iter().map(SchemaDrift::to_value)),
             _ => Value::Null,
         };
-        let meant_for = meant_for.map(|entity| entity.to_string().into()).unwrap_or_default();
+        let meant_for = meant_for.map_or_default(|entity| entity.to_string().into());
         Self { class: quarantine_class(why), reason: why.to_string(), drift, meant_for }
     }
 }

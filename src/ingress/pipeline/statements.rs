@@ -267,7 +267,7 @@ impl VerifiedRequest<'_> {
 /// Returns a line for people: `100.00 EUR on 2026-11-23 (Meier)`.
 fn describe_line(line: &Value) -> String {
     let [amount, currency, date, name] = ["amount", "currency", "date", "name"]
-        .map(|name| line.get(name).map(Value::to_plain_text).unwrap_or_default());
+        .map(|name| line.get(name).map_or_default(Value::to_plain_text));
     let name = if name.is_empty() { name } else { format!(" ({})", shorten(&name)) };
     format!("{amount} {currency} on {date}{name}")
 }

@@ -65,7 +65,7 @@ impl Deliver for MessageCollector {
         };
         let is_own = [STATEMENT_CHAIN, STATEMENT_DAY].contains(&message.subject.kind());
         let heard = if message.subject.kind() == QUARANTINE {
-            let reason = data.get("reason").map(Value::to_plain_text).unwrap_or_default();
+            let reason = data.get("reason").map_or_default(Value::to_plain_text);
             let row = data.get("content").filter(|row| row.as_map().is_some()).map(Value::to_json);
             let row = row.map(|row| format!(" (in {})", row.chars().take(ROW_SHOWN_MAX).collect::<String>()));
             RehearsedMessage::Quarantined(reason + &row.unwrap_or_default())

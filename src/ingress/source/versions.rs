@@ -50,7 +50,7 @@ impl EvolutionRules {
         Self {
             compatibility: compatibility.unwrap_or(backward),
             upcasts: upcasts.collect(),
-            drift: fields.optional_map("drift").map(DriftPolicy::parse).unwrap_or_default(),
+            drift: fields.optional_map("drift").map_or_default(DriftPolicy::parse),
         }
     }
 }

@@ -66,7 +66,7 @@ impl WatchRule {
                 folder.refuse(item.reader(), message, "write e.g. `folder: /prices`");
                 return None;
             }
-            folder => folder.map(|folder| folder.value.trim_end_matches('/').to_owned()).unwrap_or_default(),
+            folder => folder.map_or_default(|folder| folder.value.trim_end_matches('/').to_owned()),
         };
         if let Some(archive) = &archive
             && (deletes

@@ -82,7 +82,7 @@ impl Signer {
         }
         let keys: Vec<&SourceKey> = self.keys.iter().filter(|key| key.is_valid(now_ms)).collect();
         let current = keys.first().ok_or(Error::NoSecretValid)?;
-        let ts = self.plan.when.as_ref().map(|when| when.write(now_ms)).unwrap_or_default();
+        let ts = self.plan.when.as_ref().map_or_default(|when| when.write(now_ms));
         if let Some(TimestampPlace::Header(name)) = self.plan.when.as_ref().map(|when| &when.from) {
             set_header(&mut signed.headers, name, &ts)?;
         }

@@ -108,7 +108,7 @@ impl SignaturePlace {
     /// Returns the name of the first header, for messages.
     fn first_header_name(&self) -> String {
         match self {
-            Self::Headers(patterns) => patterns.first().map(ToString::to_string).unwrap_or_default(),
+            Self::Headers(patterns) => patterns.first().map_or_default(ToString::to_string),
             Self::Authorization(name, _) => name.to_string(),
             Self::Query(name) => name.clone(),
             Self::Json(place) => place.to_string(),

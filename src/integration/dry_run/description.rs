@@ -193,7 +193,7 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
 impl RequestedFields {
     fn into_uses(self, operation: &Arc<str>) -> Vec<FieldUse> {
         let Some(object) = self.object else { return Vec::new() };
-        let selected = self.graphql.map(|text| graphql::read_document(&text, &object)).unwrap_or_default();
+        let selected = self.graphql.map_or_default(|text| graphql::read_document(&text, &object));
         let reads =
             self.reads.into_iter().flatten().map(|path| (object.clone(), path)).chain(selected.fields);
         let nest = |path: &str| {
@@ -230,7 +230,7 @@ impl FieldComparison {
             let problem = match (field, access) {
                 (None, _) => {
                     let near = suggest(name, described.fields.iter().map(|field| &*field.name));
-                    let near = near.map(|near| format!(" (there is `{near}`)")).unwrap_or_default();
+                    let near = near.map_or_default(|near| format!(" (there is `{near}`)"));
                     Some(format!("does not exist, or is hidden from this user{near}"))
                 }
                 (Some(field), FieldAccess::Create) if field.can_create == Some(false) => {

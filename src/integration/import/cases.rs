@@ -50,7 +50,7 @@ pub(super) fn write_case<'d>(
         described.name,
         input.to_json(),
         request.collect::<Vec<_>>().join(", "),
-        body.map(|body| format!(", body: {body}")).unwrap_or_default(),
+        body.map_or_default(|body| format!(", body: {body}")),
         result.to_json(),
     );
     // JSON allows a few characters that YAML does not.

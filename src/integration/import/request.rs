@@ -119,10 +119,7 @@ pub(super) fn write_operation<'d>(
             answer.zip(content.as_ref()).and_then(|(answer, content)| objects.write_answer(answer, content));
         text.extend(kind.map(|kind| format!("    receives: {kind}\n")));
         let is_read = operation.method == "GET";
-        content
-            .as_ref()
-            .map(|content| choose_result(content, schemas, paging.as_ref(), is_read))
-            .unwrap_or_default()
+        content.as_ref().map_or_default(|content| choose_result(content, schemas, paging.as_ref(), is_read))
     };
     let error_member = write_outcomes(&mut text, operation.node, schemas, &result, key.is_some());
     if let (Some(body), Some(content), None) = (&body, &content, &soap) {

@@ -131,7 +131,7 @@ fn write_scheme(scheme: &YamlNode, prefix: &str, scopes: &str) -> Option<String>
 fn write_oauth(scheme: &YamlNode, secret: &dyn Fn(&str) -> String, scopes: &str) -> Option<String> {
     let flow = |name: &str, old: &str| {
         let is_old = scheme.get("flow").and_then(YamlNode::as_text) == Some(old);
-        scheme.get("flows").and_then(|flows| flows.get(name)).or_else(|| Some(scheme).filter(|_| is_old))
+        scheme.get("flows").and_then(|flows| flows.get(name)).or_else(|| is_old.then_some(scheme))
     };
     let url = |flow: &YamlNode, key: &str| flow.get(key).and_then(YamlNode::as_text).map(quote);
     let mut written = String::new();

@@ -121,7 +121,7 @@ pub fn find_incompatibilities(meaning: &MessageRule, schemas: &Schemas) -> Vec<F
 
 /// Returns the JSON pointers to a message's version number, which differs between versions by design.
 pub(crate) fn version_pointers(meaning: &MessageRule) -> Vec<String> {
-    let references = meaning.version.as_ref().map(syncline_expr::Expr::references).unwrap_or_default();
+    let references = meaning.version.as_ref().map_or_default(syncline_expr::Expr::references);
     let of_body = references.iter().filter(|path| path.first().is_some_and(|root| root == "body"));
     of_body.map(|path| path[1..].iter().flat_map(|part| ["/", part]).collect()).collect()
 }

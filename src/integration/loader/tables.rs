@@ -18,8 +18,7 @@ pub(super) fn read_tables(
     let definitions = read_definitions(files, named, documents, &reader);
     let tables = files.keys().filter(|name| is_table(name)).map(|file| {
         let name = file.trim_start_matches("tables/").trim_end_matches(".csv");
-        let declared =
-            definitions.tables.get(name).map(|columns| columns.value.as_slice()).unwrap_or_default();
+        let declared = definitions.tables.get(name).map_or_default(|columns| columns.value.as_slice());
         let file = overlay.tables.get(file).unwrap_or(file);
         Table::parse_typed(name, &named(file), &files[file], declared, &reader)
             .unwrap_or_else(|| Table::unreadable(name))

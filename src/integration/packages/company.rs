@@ -190,7 +190,7 @@ fn parse_company(fields: &mut Fields<'_>) -> LegalEntity {
     let roles =
         list_entries(fields, "roles").into_iter().filter_map(|(role, item)| Some((role, item.text()?)));
     let (zone, roles) = (zone.unwrap_or_else(|| "UTC".to_owned()), roles.collect());
-    let tie_out = fields.optional("tie_out").map(|item| TieOutRules::parse(&item)).unwrap_or_default();
+    let tie_out = fields.optional("tie_out").map_or_default(|item| TieOutRules::parse(&item));
     let region = fields.optional("region").and_then(|item| parse_region(&item).and_then(|_| item.text()));
     LegalEntity {
         name: String::new(),

@@ -303,7 +303,7 @@ impl Expander<'_> {
                 self.out.starts.insert(source.to_owned(), since.to_owned());
             }
             if self.prune(instance, file, &mut node) {
-                let part = file.part.map(|part| format!("{part}.")).unwrap_or_default();
+                let part = file.part.map_or_default(|part| format!("{part}."));
                 let name = format!("{folder}/@{}.{part}{}", instance.name, rest.replace('/', "."));
                 self.add_document(name, company_file.overlay.apply(node));
             }

@@ -229,7 +229,7 @@ fn misspellings_in_the_shipped_functions_are_all_found() {
     let mut reads = Vec::new();
     for (name, function) in functions {
         // Nothing is known here about the members of these types. A system's objects have a pass of their own in `lint`.
-        let takes = function.written.value.get("takes").map(YamlNode::to_json).unwrap_or_default();
+        let takes = function.written.value.get("takes").map_or_default(YamlNode::to_json);
         let objects = tables.definitions().received.objects.keys().map(String::as_str);
         if objects.chain(["any", "map", "list"]).any(|word| takes.contains(&format!("\"{word}\""))) {
             continue;

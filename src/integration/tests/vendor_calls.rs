@@ -120,7 +120,7 @@ impl Wire for FakeVendor {
         let headers = answer.headers.iter().map(|(name, value)| {
             (name.parse::<HeaderName>().unwrap(), value.parse::<http::HeaderValue>().unwrap())
         });
-        let body = answer.body.map(|body| body.to_string()).unwrap_or_default();
+        let body = answer.body.map_or_default(|body| body.to_string());
         Ok(WireResponse {
             status: answer.status.unwrap_or(200),
             headers: headers.collect(),

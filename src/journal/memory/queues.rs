@@ -45,7 +45,7 @@ impl MemoryQueues {
         bytes_max: u64,
         position_min: u64,
     ) -> PushResult {
-        let depth = self.queues.get(queue).map(MemoryQueue::measure).unwrap_or_default();
+        let depth = self.queues.get(queue).map_or_default(MemoryQueue::measure);
         let Some(batch) = batch else { return PushResult::Stored(depth.last) };
         if depth.bytes + batch.payload.len() as u64 > bytes_max {
             return PushResult::Full;

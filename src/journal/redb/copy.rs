@@ -40,7 +40,7 @@ impl StoreFile {
         let VerifyReport { entities, damage } = offline::verify(path)?;
         let OfflineStore { database, log, .. } = offline::open(path)?;
         let (Some(database), None) = (database, damage.first()) else {
-            let first = damage.first().map(ToString::to_string).unwrap_or_default();
+            let first = damage.first().map_or_default(ToString::to_string);
             return Err(refuse(
                 path,
                 &format!("it is damaged ({first}): see `syncline store verify` and `salvage`"),

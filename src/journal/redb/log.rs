@@ -230,7 +230,7 @@ impl WriteAheadLog {
         for from in (end..written).step_by(SCANNED) {
             part.resize(SCANNED.min(usize::try_from(written - from).unwrap_or(SCANNED)), 0);
             self.file.read(self.offset(generation, from), &mut part).map_err(io)?;
-            for (place, sector) in (from..).step_by(SECTOR).zip(part.chunks_exact(SECTOR)) {
+            for (place, sector) in (from..).step_by(SECTOR).zip(part.as_chunks::<SECTOR>().0) {
                 if let Some((found, number)) = parse_header(sector)
                     && found == generation
                     && number > self.number + u64::from(place == end)

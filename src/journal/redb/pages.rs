@@ -37,7 +37,9 @@ pub(super) fn scan_rows(file: &File, mut each: impl FnMut(&[u8], &[u8])) -> io::
         page.resize(first.min(left), 0);
         file.read_exact_at(&mut page, start)?;
         let ends: Vec<usize> = page[4..]
-            .chunks_exact(4)
+            .as_chunks::<4>()
+            .0
+            .iter()
             .map(|end| u32::from_le_bytes([end[0], end[1], end[2], end[3]]) as usize)
             .collect();
         let (Some(keys), Some(values)) = (ends.get(..count), ends.get(count..)) else { continue };

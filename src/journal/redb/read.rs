@@ -250,7 +250,7 @@ pub(super) fn exceptions(
     filter: &ExceptionFilter,
     after: Option<&[u8]>,
 ) -> Result<(Vec<ExceptionRow>, Option<Vec<u8>>), TransactionFailure> {
-    let prefix = filter.kind.as_ref().map(|kind| format!("{kind}/")).unwrap_or_default();
+    let prefix = filter.kind.as_ref().map_or_default(|kind| format!("{kind}/"));
     let after = after.or_else(|| filter.after.as_deref().map(str::as_bytes));
     let from = after.map_or_else(Vec::new, |after| [after, &[0]].concat()).max(prefix.clone().into_bytes());
     let to = keys::prefix_end(prefix.as_bytes());

@@ -370,7 +370,7 @@ impl Salvage {
                 is_all = false;
                 // Continue with the next shard: its rows are in other pages.
                 let shard = after.first_chunk().map_or(0, |shard| u16::from_be_bytes(*shard));
-                Some((shard + 1).to_be_bytes().to_vec()).filter(|_| is_by_shard(name) && shard < SHARDS)
+                (is_by_shard(name) && shard < SHARDS).then_some((shard + 1).to_be_bytes().to_vec())
             };
             match next {
                 Some(next) if next > after => after = next,
@@ -443,7 +443,7 @@ impl Salvage {
             let Some(last) = terms.last() else { return target.flush() };
             after = [last.as_slice(), &[0]].concat();
             for term in terms {
-                let entity = keys::read_text(&term).map(|(_, entity)| entity.to_vec()).unwrap_or_default();
+                let entity = keys::read_text(&term).map_or_default(|(_, entity)| entity.to_vec());
                 if read_tables(&target.database, |view| view.table(TableName::Heads)?.get(&entity, |_| ()))?
                     .is_some()
                 {

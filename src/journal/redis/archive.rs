@@ -86,7 +86,7 @@ impl ArchivingStore for Redis {
             return Ok(false);
         }
         let (kind, known) = (bundle.entity.kind(), stored.as_ref().map_or(0, |stored| stored.seq));
-        let former = stored.map(|stub| describe_stub(kind, &stub)).unwrap_or_default();
+        let former = stored.map_or_default(|stub| describe_stub(kind, &stub));
         let call = FunctionCall::writing("relink", self.shared.names.lease(shard)).arg(name);
         let mut call =
             former.iter().chain(&describe_stub(kind, &bundle.to_stub(place))).fold(call, FunctionCall::arg);

@@ -151,7 +151,7 @@ impl Redis {
         filter: &ExceptionFilter,
         after: Option<&[u8]>,
     ) -> Result<BTreeMap<ShardId, Value>, Error> {
-        let prefix = filter.kind.as_ref().map(|kind| format!("{kind}/")).unwrap_or_default();
+        let prefix = filter.kind.as_ref().map_or_default(|kind| format!("{kind}/"));
         let (from, to) = member_range(prefix.as_bytes(), after);
         self.read_across(shards, "exceptions", &[&from, &to, EXCEPTIONS_PAGE.to_string().as_bytes()]).await
     }

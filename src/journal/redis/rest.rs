@@ -49,7 +49,7 @@ pub(super) struct RestingTotals {
 
 impl RestingTotals {
     fn remove(&mut self, period: &PeriodId) {
-        for (name, count) in self.periods.remove(period).map(|(_, counts)| counts).unwrap_or_default() {
+        for (name, count) in self.periods.remove(period).map_or_default(|(_, counts)| counts) {
             match self.sums.get_mut(&name).filter(|sum| **sum > count) {
                 Some(sum) => *sum -= count,
                 None => drop(self.sums.remove(&name)),

@@ -186,12 +186,11 @@ fn list_invoices(fields: &Value) -> impl Iterator<Item = &Value> {
 }
 
 fn read_number(posting: &Value) -> String {
-    posting.get("number").map(Value::to_plain_text).unwrap_or_default()
+    posting.get("number").map_or_default(Value::to_plain_text)
 }
 
 pub(super) fn check(audit: &mut SystemsAudit, seen: &EntitySample) {
-    let total =
-        MoneyAmount::from_value(&seen.field("total")).map(|total| total.to_string()).unwrap_or_default();
+    let total = MoneyAmount::from_value(&seen.field("total")).map_or_default(|total| total.to_string());
     let fields = [("order.total", total.into()), ("order.customer.name", seen.field("customer"))];
     if seen.key().starts_with("webshop-") {
         audit.check_record(seen, "webshop", "order", &seen.text("number"), &fields);

@@ -43,7 +43,7 @@ impl DemoStage {
                     }
                     let holds = found.exceptions.into_iter().filter(|open| open.class == "hold");
                     for hold in holds {
-                        let seen = hold.form.map(|form| form.seen).unwrap_or_default();
+                        let seen = hold.form.map_or_default(|form| form.seen);
                         let (id, choice, reason) = (hold.id, choice.to_owned(), reason.to_owned());
                         let ask = DecideRequest { id, choice, seen, reason, ..DecideRequest::default() };
                         self.decide_hold(ask).await;

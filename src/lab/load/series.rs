@@ -105,7 +105,7 @@ impl LoadSeries {
     pub(super) fn to_rows(&self, rss: &[Option<u64>]) -> Vec<LoadSecond> {
         let mut rows = Vec::with_capacity(rss.len());
         for (second, rss_bytes) in (0_u64..).zip(rss.iter().copied()) {
-            let counts = self.0.get(&second).map(SecondTally::to_row).unwrap_or_default();
+            let counts = self.0.get(&second).map_or_default(SecondTally::to_row);
             rows.push(LoadSecond { second, rss_bytes, ..counts });
         }
         rows

@@ -56,7 +56,7 @@ impl Accounting {
 
     fn issue_tokens(&mut self, call: &VendorCall) -> VendorReply {
         let form = read_form(call);
-        let text = |name: &str| form.get(name).map(String::as_str).unwrap_or_default();
+        let text = |name: &str| form.get(name).map_or_default(String::as_str);
         if !is_basic(call) && (text("client_id"), text("client_secret")) != (USER, SECRET) {
             return VendorReply::json(401, json!({"error": "invalid_client"}));
         }

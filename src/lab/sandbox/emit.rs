@@ -168,7 +168,7 @@ impl Emitter {
             let status = answer.status().as_u16();
             // Read the whole answer, so that the connection can be reused.
             let read = Limited::new(answer.into_body(), ANSWER_MAX).collect().await;
-            Ok((status, read.map(http_body_util::Collected::to_bytes).unwrap_or_default()))
+            Ok((status, read.map_or_default(http_body_util::Collected::to_bytes)))
         };
         tokio::time::timeout(TIMEOUT, call)
             .await

@@ -216,7 +216,7 @@ impl Ledger {
             let answer = known.answer.clone();
             return if entry.is_some() { KeyStatus::Applied(answer) } else { KeyStatus::Refused(answer) };
         }
-        let reference = entry.map(|entry| entry.reference.clone()).unwrap_or_default();
+        let reference = entry.map_or_default(|entry| entry.reference.clone());
         self.record_violation(request, reference, "another request under a key that was used".to_owned());
         KeyStatus::Reused
     }

@@ -61,7 +61,7 @@ fn to_text(value: &Json) -> String {
 }
 
 fn list(value: &Json) -> &[Json] {
-    value.as_array().map(Vec::as_slice).unwrap_or_default()
+    value.as_array().map_or_default(Vec::as_slice)
 }
 
 /// Writes the members of `values` that `changed` names.

@@ -360,7 +360,7 @@ impl SandboxState {
 
     /// Returns the records of a system.
     pub(super) fn all_records(&self, system: &str) -> RecordSet {
-        self.systems.get(system).map(|system| system.all_records()).unwrap_or_default()
+        self.systems.get(system).map_or_default(|system| system.all_records())
     }
 
     fn build_fault_reply(

@@ -318,7 +318,7 @@ impl Erp {
     fn sum_credits(&self) -> BTreeMap<String, Decimal> {
         let mut sums: BTreeMap<String, Decimal> = BTreeMap::new();
         for memo in self.credit_memos.by_id.values() {
-            let invoice = memo.fields.get("invoice").map(Value::to_plain_text).unwrap_or_default();
+            let invoice = memo.fields.get("invoice").map_or_default(Value::to_plain_text);
             *sums.entry(invoice).or_default() += total_of(&memo.fields);
         }
         sums
@@ -334,7 +334,7 @@ impl Erp {
         let wanted = bound(0)..=bound(2);
         let (credits, payments) = (self.sum_credits(), self.receivables.sum_applied());
         let describe = |invoice: &ErpRecord| {
-            let text = |path: &str| invoice.fields.path(path).map(Value::to_plain_text).unwrap_or_default();
+            let text = |path: &str| invoice.fields.path(path).map_or_default(Value::to_plain_text);
             let open = total_of(&invoice.fields)
                 - credits.get(&invoice.id).copied().unwrap_or_default()
                 - payments.get(&invoice.id).copied().unwrap_or_default();

@@ -200,7 +200,7 @@ impl Payments {
     }
 
     fn add_line(&mut self, kind: &'static str, source: &str, charge: &str, amount: i64, fee: i64) {
-        let currency = self.charges.get(charge).map(|charge| charge.currency.clone()).unwrap_or_default();
+        let currency = self.charges.get(charge).map_or_default(|charge| charge.currency.clone());
         let (source, charge) = (source.to_owned(), charge.to_owned());
         self.lines.push(BalanceLine { kind, source, charge, amount, fee, currency, payout: None });
     }
@@ -327,7 +327,7 @@ impl Payments {
     }
 
     fn list_lines(&self, call: &VendorCall) -> VendorReply {
-        let text = |name: &str| call.query.get(name).map(String::as_str).unwrap_or_default();
+        let text = |name: &str| call.query.get(name).map_or_default(String::as_str);
         let limit = text("limit").parse().unwrap_or(10).min(PAGE_MAX);
         let after = text("starting_after").strip_prefix("txn_").and_then(|number| number.parse().ok());
         let mut found = self.lines.iter().enumerate().filter(|(place, line)| {
@@ -392,7 +392,7 @@ impl System for Payments {
             "update_intent" => self.update_intent(&id, call.path.len() > 3, call),
             "refund" => {
                 let form = read_form(call);
-                let text = |name: &str| form.get(name).map(String::as_str).unwrap_or_default();
+                let text = |name: &str| form.get(name).map_or_default(String::as_str);
                 self.refund(text("charge"), text("amount").parse().unwrap_or_default())
             }
             "close_dispute" => self.close_dispute(&id, "lost"),

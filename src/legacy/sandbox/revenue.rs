@@ -35,7 +35,7 @@ impl Revenue {
             return VendorOutcome::without_change(self.refuse(422, "amount and lines are required"));
         }
         if let Some(line) = products.iter().find(refused) {
-            let product = line.get("product").map(Value::to_plain_text).unwrap_or_default();
+            let product = line.get("product").map_or_default(Value::to_plain_text);
             return VendorOutcome::without_change(
                 self.refuse(422, &format!("no revenue rule fits product {product}")),
             );

@@ -208,7 +208,7 @@ impl S4 {
 
     /// Answers `$filter=Name eq 'value'`, the only supported filter.
     fn search(&self, records: &S4Records, key: &'static str, call: &VendorCall) -> VendorReply {
-        let filter = call.query.get("$filter").map(String::as_str).unwrap_or_default();
+        let filter = call.query.get("$filter").map_or_default(String::as_str);
         let wanted = filter.split_once(" eq '").and_then(|(_, rest)| rest.strip_suffix('\''));
         let Some(wanted) = wanted.map(|wanted| wanted.replace("''", "'")) else {
             return self.refuse(400, &format!("Invalid expression: {filter}"));

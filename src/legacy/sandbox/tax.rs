@@ -50,7 +50,7 @@ impl Tax {
         let Some(model) = call.body.get("createTransactionModel") else {
             return VendorOutcome::without_change(self.refuse(400, "createTransactionModel is required"));
         };
-        let code = model.get("code").map(Value::to_plain_text).unwrap_or_default();
+        let code = model.get("code").map_or_default(Value::to_plain_text);
         if model.path("addresses.shipFrom.country").is_none() {
             return VendorOutcome::without_change(reject("MissingAddress", "The origin address is missing."));
         }

@@ -98,8 +98,7 @@ impl Warehouse {
     }
 
     fn release(&mut self, id: &str) -> VendorOutcome {
-        let order =
-            self.reservations.get(id).map(|reservation| reservation.order.clone()).unwrap_or_default();
+        let order = self.reservations.get(id).map_or_default(|reservation| reservation.order.clone());
         let has_left = self.has_shipment(&order, |stage| stage == ShippingStage::Left);
         let Some(reservation) = self.reservations.get_mut(id) else {
             return VendorOutcome::without_change(error_reply(

@@ -129,7 +129,7 @@ impl Startup<'_> {
         keys: Vec<Renewal>,
         operator: &OperationsService,
     ) -> Arc<Notify> {
-        let mut renewals = self.directory.as_mut().map(DataDirectory::take_renewals).unwrap_or_default();
+        let mut renewals = self.directory.as_mut().map_or_default(DataDirectory::take_renewals);
         renewals.extend(listener.renewal());
         renewals.push(access::build_token_renewal(self.settings, &operator.guard));
         renewals.extend(keys);

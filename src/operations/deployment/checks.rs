@@ -102,7 +102,7 @@ fn check_files(rules: &RulesInForce, packed: &str, reader: &PackageReader) -> Re
     let findings = DeploymentFindings {
         warnings,
         tests_passed: tested.as_ref().map(|tested| tested.passed),
-        test_problems: shorten(tested.map(|tested| tested.problems).unwrap_or_default()),
+        test_problems: shorten(tested.map_or_default(|tested| tested.problems)),
         changes_access: scope.changes_access,
         breaking: list(true),
         changes: list(false),

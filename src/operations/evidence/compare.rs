@@ -58,7 +58,7 @@ impl StoreComparison<'_> {
         let restores = Rollback::list(&notes).map_err(|error| store_refusal(&error))?;
         let lines = restores.iter().map(|(_, Rollback { from, at, confirmed, .. })| {
             let from = from.map_or_else(|| "an unknown time".to_owned(), |from| from.to_string());
-            let confirmed = confirmed.map(|at| format!(", which an admin confirmed at {at}")).unwrap_or_default();
+            let confirmed = confirmed.map_or_default(|at| format!(", which an admin confirmed at {at}"));
             format!("At {at}, the store went back to {from}{confirmed}. Entries from between show as missing or rewritten")
         });
         self.check.findings.splice(..0, lines);

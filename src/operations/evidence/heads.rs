@@ -75,7 +75,7 @@ impl OperationsService {
             self.journal.find_newest_resting(None).await.map_err(|error| store_refusal(&error))?.is_some();
         let signed_before =
             if has_resting && last.is_none() { self.read_signed_before(now).await? } else { None };
-        let left_out = signed_before.map(|at| format!("{WITHOUT_OLDER}{at}")).unwrap_or_default();
+        let left_out = signed_before.map_or_default(|at| format!("{WITHOUT_OLDER}{at}"));
         let mut manifest =
             self.build_manifest(format!("Heads at {now}{left_out}"), &self.host().node().to_string(), now);
         let mut since = signed_before.unwrap_or(Timestamp(i64::MIN));

@@ -65,7 +65,7 @@ fn to_api_process(process: &Process, tally: &ProcessCounts, now: Timestamp) -> a
 
 fn to_api_slo(slo: &Slo, score: Score, process: Option<&Process>) -> api::SloInfo {
     let milestone = process.and_then(|process| process.milestones.get(slo.milestone.value.as_str()));
-    let owner = process.map(|process| process.owner.clone()).unwrap_or_default();
+    let owner = process.map_or_default(|process| process.owner.clone());
     api::SloInfo {
         name: slo.name.to_string(),
         title: slo.title.clone(),

@@ -298,7 +298,7 @@ impl Eraser {
             }
             survey.add(entity, PersonItemFate::Erased, &note);
         }
-        let owners = rules.map(|rules| rules.list_owners(entity, &state)).unwrap_or_default();
+        let owners = rules.map_or_default(|rules| rules.list_owners(entity, &state));
         if let Some(other) = owners.iter().find(|owner| !is_closed && !own.contains(owner))
             && let Some(item) = survey.items.get_mut(entity)
         {

@@ -179,7 +179,7 @@ fn add_choices(state: &State, only: &[Value], chosen: &mut SettledRecords) {
         (true, 0) => "done",
         (true, _) => "failed",
     };
-    let by = state.field("by").map(Value::to_plain_text).unwrap_or_default();
+    let by = state.field("by").map_or_default(Value::to_plain_text);
     for key in only {
         chosen.entry(key.to_plain_text()).or_insert_with(|| (word, by.clone()));
     }

@@ -149,7 +149,7 @@ pub(super) fn to_item(input: &Value, key: &str, correction: Correction) -> Value
 }
 
 pub(super) fn parse_item(input: &Value) -> (String, Correction) {
-    let key = input.get(KEY).map(Value::to_plain_text).unwrap_or_default();
+    let key = input.get(KEY).map_or_default(Value::to_plain_text);
     (key, Correction::parse(input.get(APPLIES).unwrap_or(&Value::Null)))
 }
 

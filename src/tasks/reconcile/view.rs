@@ -8,7 +8,7 @@ use syncline_api::{self as api, to_raw_json};
 use super::compare::count_by_field;
 
 pub fn to_api_reconciliation(run: &EntityId, state: &State) -> api::Reconciliation {
-    let text = |field: &str| state.field(field).map(Value::to_plain_text).unwrap_or_default();
+    let text = |field: &str| state.field(field).map_or_default(Value::to_plain_text);
     let number = |field: &str| {
         state.field(field).and_then(Value::as_int).and_then(|n| u64::try_from(n).ok()).unwrap_or(0)
     };

@@ -61,7 +61,7 @@ impl ShapeWatch {
             .and_then(|(id, _)| id.key().rsplit(':').next()?.parse::<u32>().ok())
             .unwrap_or_default();
         let open = newest.filter(|(_, state)| state.ending.is_none());
-        let known = open.as_ref().map(|(_, state)| read_texts(state, "labels")).unwrap_or_default();
+        let known = open.as_ref().map_or_default(|(_, state)| read_texts(state, "labels"));
         let due = self.list_due(name, false);
         let is_unsure = now.since(self.started_at) < WARM_UP
             && self.list_doors_of(name).any(|shapes| shapes.has_idle_suspicions());
@@ -120,7 +120,7 @@ impl ShapeWatch {
         open: Option<&State>,
     ) -> Result<(), String> {
         let [mut labels, mut sentences] =
-            ["labels", "changes"].map(|field| open.map(|state| read_texts(state, field)).unwrap_or_default());
+            ["labels", "changes"].map(|field| open.map_or_default(|state| read_texts(state, field)));
         let (due, before) = (self.list_due(name, true), labels.len());
         for change in &due {
             if !labels.contains(&change.label.as_str()) {

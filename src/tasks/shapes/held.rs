@@ -35,7 +35,7 @@ impl HeldMessages {
         let of_sources = watch.systems.by_name.values().map(|system| system.region.clone());
         let of_processes = watch.router.host().catalog().iter().map(|process| process.region.clone());
         let write = |region: Option<Arc<str>>| {
-            format!("{}{CHANGED}:", region.map(|region| format!("@{region}:")).unwrap_or_default())
+            format!("{}{CHANGED}:", region.map_or_default(|region| format!("@{region}:")))
         };
         let prefixes = of_sources.chain(of_processes).map(write).collect();
         let (router, journal, clock) = (watch.router.clone(), watch.journal.clone(), watch.clock.clone());

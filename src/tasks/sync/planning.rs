@@ -98,7 +98,7 @@ impl Syncer {
         }
         for (system, list) in lists {
             for record in self.read_listing(list).await? {
-                let id = record.get("id").map(Value::to_plain_text).unwrap_or_default();
+                let id = record.get("id").map_or_default(Value::to_plain_text);
                 members.push(MatchMember { system: Some(system.subscription.system.clone()), id, record });
             }
         }
@@ -170,7 +170,7 @@ fn summarize(
         }
     }
     let to_field = |(field, rows): (String, u64)| {
-        let owner = synced.process.ownership(&field).map(|owned| owned.owner.to_string()).unwrap_or_default();
+        let owner = synced.process.ownership(&field).map_or_default(|owned| owned.owner.to_string());
         DifferingField { field, rows, owner }
     };
     summary.fields = differing.into_iter().map(to_field).collect();

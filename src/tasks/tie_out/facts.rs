@@ -68,7 +68,7 @@ impl TieOutRunner {
             if !changes.step_back() {
                 break;
             }
-            let last = reading.get("last").map(Value::to_plain_text).unwrap_or_default();
+            let last = reading.get("last").map_or_default(Value::to_plain_text);
             let Some(files) = self.list_files(plan, &last).await? else { return Ok(false) };
             for (_, name) in files.into_iter().filter(|(system, _)| *system == 0) {
                 let page = self.read_page(&name).await?;
@@ -106,7 +106,7 @@ impl TieOutRunner {
             }
         }
         for failure in read_list(run, "unread") {
-            let text = |name| failure.get(name).map(Value::to_plain_text).unwrap_or_default();
+            let text = |name| failure.get(name).map_or_default(Value::to_plain_text);
             if let Some(system) = find_system(&text("system")) {
                 unread[system] = Some(text("why"));
             }

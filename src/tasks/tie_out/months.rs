@@ -18,7 +18,7 @@ fn locate_month(plan: &TieOutPlan, month: BookMonth) -> Result<EntityId, IdError
 }
 
 fn read_member(item: &Value, name: &str) -> String {
-    item.get(name).map(Value::to_plain_text).unwrap_or_default()
+    item.get(name).map_or_default(Value::to_plain_text)
 }
 
 fn describe_group(group: &FindingGroup<'_>) -> String {
@@ -59,7 +59,7 @@ impl TieOutRunner {
         month: BookMonth,
     ) -> Result<Option<TieOutReport>, TieOutError> {
         let states = self.load_months(plan, month).await?;
-        let name = states.last().map(|own| read_text(own, "report")).unwrap_or_default();
+        let name = states.last().map_or_default(|own| read_text(own, "report"));
         let Some(file) = (if name.is_empty() { None } else { self.read_file(&name).await? }) else {
             return Ok(None);
         };

@@ -105,7 +105,9 @@ class Shop:
         self.home.mkdir(parents=True, exist_ok=True)
         for name in ("package.json", "package-lock.json"):
             shutil.copy(FILES / name, self.home)
-        done = subprocess.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=self.home, capture_output=True, text=True)
+        done = subprocess.run(
+            ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=self.home, capture_output=True, text=True
+        )
         if done.returncode:
             raise Failure(f"`npm ci` failed:\n{done.stderr[-3000:]}")
 

@@ -41,7 +41,7 @@ fn summarize(facts: &Json, books: &mut Vec<Value>) -> Result<Vec<String>, String
                 told.extend(share.get(side).and_then(Value::as_list).unwrap_or_default().iter().map(|one| {
                     let members = ["tax_rate", "shipping", "net", "tax", "payment", "amount.amount"]
                         .map(|path| one.path(path).map(Value::to_plain_text));
-                    let day = share.get("date").map(Value::to_plain_text).unwrap_or_default();
+                    let day = share.get("date").map_or_default(Value::to_plain_text);
                     format!(
                         "{} {side} {}",
                         &day[8..],

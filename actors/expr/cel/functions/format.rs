@@ -138,7 +138,7 @@ fn write_plain(value: &Val<'_>, made: &mut String) -> Result<(), EvalFault> {
         reserve(text.len())?;
         made.push_str(text);
     } else if value.is_map() {
-        let keys = value.elements().map(|keys| keys.iter().collect::<Vec<_>>()).unwrap_or_default();
+        let keys = value.elements().map_or_default(|keys| keys.iter().collect::<Vec<_>>());
         let mut keys: Vec<(String, Val<'_>)> = keys
             .into_iter()
             .map(|key| Ok((key.clone().into_value()?.to_plain_text(), key)))

@@ -123,7 +123,7 @@ fn substring<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
 fn char_at<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
     let (text, at) = (args.text(0)?, args.count(1)?);
     let begin = to_byte_offset(&text, at).ok_or_else(|| args.fault("the text has no such character"))?;
-    Ok(Val::text(text[begin..].chars().next().map(String::from).unwrap_or_default()))
+    Ok(Val::text(text[begin..].chars().next().map_or_default(String::from)))
 }
 
 /// Returns a byte offset as the number of characters before it; -1 for none.

@@ -91,7 +91,7 @@ fn run_file<'l>(
     let mut counts = Counts::default();
     for section in parsed.all("section") {
         for test in section.all("test") {
-            let name = |of: &Proto| of.get("name").map(Proto::text).unwrap_or_default();
+            let name = |of: &Proto| of.get("name").map_or_default(Proto::text);
             let stem = file.file_stem().unwrap_or_default().to_string_lossy();
             let name = format!("{stem}/{}/{}", name(section), name(test));
             counts.tests += 1;
@@ -103,7 +103,7 @@ fn run_file<'l>(
                         Some(prefix) => name.starts_with(prefix),
                         None => name == pattern,
                     };
-                    let expr = test.get("expr").map(Proto::text).unwrap_or_default();
+                    let expr = test.get("expr").map_or_default(Proto::text);
                     if let Some((pattern, reason)) = allowed.iter().find(|(pattern, _)| covers(pattern)) {
                         used.insert(*pattern);
                         counts.on_purpose += 1;
@@ -120,7 +120,7 @@ fn run_file<'l>(
 }
 
 fn run(test: &Proto) -> Verdict {
-    let source = test.get("expr").map(Proto::text).unwrap_or_default();
+    let source = test.get("expr").map_or_default(Proto::text);
     let is_of_protobuf = |text: &str| {
         [
             "TestAllTypes",

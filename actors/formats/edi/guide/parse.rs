@@ -25,7 +25,7 @@ pub(super) fn read(name: &str, item: &Item<'_>) -> Option<Guide> {
     let others = fields.optional_choice("others", &[("ignore", false), ("refuse", true)]);
     let unread = fields.optional_choice("unread", &[("count", false), ("hold", true)]);
     let mut tags = BTreeMap::new();
-    let ignored = fields.optional("ignore").map(|item| read_ignored(&item, &mut tags)).unwrap_or_default();
+    let ignored = fields.optional("ignore").map_or_default(|item| read_ignored(&item, &mut tags));
     let items = fields.require("segments").and_then(|item| read_items(&item, &mut tags));
     let rules = read_rules(&mut fields, items.as_deref().map(list_members));
     if item.node().get("unread").is_none() {
@@ -48,7 +48,7 @@ pub(super) fn read(name: &str, item: &Item<'_>) -> Option<Guide> {
         standard,
         document,
         version: version?.value,
-        group: group.map(|group| group.value).unwrap_or_default(),
+        group: group.map_or_default(|group| group.value),
         is_strict: others.is_some_and(|others| others.value),
         holds_unread: unread.is_some_and(|unread| unread.value),
         ignored,

@@ -211,7 +211,7 @@ impl LayoutProposal {
             (None, None) => SignSource::Unknown("This matters if one column has all amounts."),
         };
         self.set_signs(signs);
-        let written = amount.map(SampledColumn::list_amounts).unwrap_or_default();
+        let written = amount.map_or_default(SampledColumn::list_amounts);
         if let Some(balance) = table.find_balance().filter(|_| !table.resembles_card(&written)) {
             self.assign("balance", balance);
         }

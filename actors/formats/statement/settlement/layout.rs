@@ -151,7 +151,7 @@ impl SettlementLayout {
         }
         if let Some(mut types) = top.optional_map("types") {
             for (key, kind) in TYPES {
-                let words = types.optional(key).map(|words| read_texts(&words)).unwrap_or_default();
+                let words = types.optional(key).map_or_default(|words| read_texts(&words));
                 layout.types.splice(..0, words.iter().map(|word| (word.trim().to_lowercase(), kind)));
             }
             types.finish();

@@ -3,7 +3,7 @@
 use super::count;
 
 /// Characters that may separate cells, by preference.
-const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const DELIMITERS: [u8; 4] = *b",;\t|";
 
 /// The beginning of a table in a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -203,8 +203,7 @@ impl TableFile<'_> {
         }
         let mut cells = row.cells;
         if cells.is_empty() {
-            let split =
-                |line: &[u8]| split_rows(line, format, 1).next().map(|row| row.cells).unwrap_or_default();
+            let split = |line: &[u8]| split_rows(line, format, 1).next().map_or_default(|row| row.cells);
             cells = split(&[&row.raw[..], b"\""].concat());
             if width != Some(cells.len()) {
                 cells = split(&row.raw.iter().copied().filter(|byte| *byte != b'"').collect::<Vec<_>>());

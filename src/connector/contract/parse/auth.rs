@@ -159,8 +159,7 @@ impl AuthParser<'_> {
                 let secrets: Vec<_> = names.into_iter().map(|name| self.parse_secret(name)).collect();
                 let secrets: Option<Vec<_>> = secrets.into_iter().collect();
                 let hashes = [("sha256", OauthHash::Sha256), ("sha1", OauthHash::Sha1)];
-                let hash =
-                    self.fields.optional_choice("hash", &hashes).map(|hash| hash.value).unwrap_or_default();
+                let hash = self.fields.optional_choice("hash", &hashes).map_or_default(|hash| hash.value);
                 let realm = self.fields.optional_text("realm").map(|text| text.value);
                 let secrets = secrets.and_then(|secrets| <[Setting; 4]>::try_from(secrets).ok());
                 secrets.map(|secrets| ConnectorAuth::Oauth1 { secrets: Box::new(secrets), hash, realm })
@@ -341,8 +340,7 @@ impl AuthParser<'_> {
         let is_given = client_secret.is_some();
         let client_secret = client_secret.and_then(|item| parse_setting(&item, secrecy));
         let styles = [("body", CredentialStyle::Body), ("basic", CredentialStyle::Basic)];
-        let style =
-            self.fields.optional_choice("style", &styles).map(|style| style.value).unwrap_or_default();
+        let style = self.fields.optional_choice("style", &styles).map_or_default(|style| style.value);
         let request = self.parse_token_request(false);
         if (is_given && client_secret.is_none()) || assertion == Some(None) {
             return None;

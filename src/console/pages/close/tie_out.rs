@@ -113,7 +113,7 @@ pub(super) fn render_checks(list: &CloseChecklist) -> Html {
 
 pub(super) fn render_tie_outs(visitor: &Visitor, backend: &Backend, list: &CloseChecklist) -> Html {
     let finance = find_finance(backend).ok().filter(|_| visitor.may_decide);
-    let shops = finance.map(OperateFinance::list_fetchable_sources).unwrap_or_default();
+    let shops = finance.map_or_default(OperateFinance::list_fetchable_sources);
     html! {
         @if list.tie_outs.is_empty() { p.notice { (CloseChecklist::UNREAD) } }
         @for one in &list.tie_outs {

@@ -45,7 +45,7 @@ pub(in crate::pages) async fn review(
 }
 
 fn render_question(preview: &DecisionPreview, caption: &str, typed: &SubmittedValues, path: &str) -> Html {
-    let amount = preview.amount.as_ref().map(|amount| format!(" · {}", money(amount))).unwrap_or_default();
+    let amount = preview.amount.as_ref().map_or_default(|amount| format!(" · {}", money(amount)));
     let question = html! {
         p.sentence { (localize(&preview.text)) }
         @if !typed.get(REASON).trim().is_empty() { p.quiet { "Reason: " (typed.get(REASON)) } }

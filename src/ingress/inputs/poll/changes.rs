@@ -104,14 +104,14 @@ impl PassNotes {
     }
 
     fn to_cursor(&self, since: Value, after: Value, skip: i64) -> Value {
-        let time = |time: Option<Timestamp>| time.map(write_time).unwrap_or_default();
+        let time = |time: Option<Timestamp>| time.map_or_default(write_time);
         let notes = [
             ("from", time(self.from)),
             ("began", time(self.began)),
             ("newest", time(self.newest)),
-            ("counted", self.counted.map(Value::Int).unwrap_or_default()),
+            ("counted", self.counted.map_or_default(Value::Int)),
             ("first", self.first.clone()),
-            ("repeats", self.repeats.map(Value::Int).unwrap_or_default()),
+            ("repeats", self.repeats.map_or_default(Value::Int)),
             ("seen", time(self.seen.map(|seen| seen.0))),
             ("seen_at", time(self.seen.map(|seen| seen.1))),
         ];
@@ -177,7 +177,7 @@ impl ChangeRule {
     pub(super) fn advance(&self, cursor: &Value, page: &ChangePage<'_>) -> Result<(Value, bool), String> {
         let since = cursor.get("since").cloned().unwrap_or_default();
         let at = parse_stamp(&since).ok_or("the cursor has no time in `since`: rewind the source")?;
-        let mut notes = cursor.get(NOTES).map(PassNotes::read).unwrap_or_default();
+        let mut notes = cursor.get(NOTES).map_or_default(PassNotes::read);
         notes.from.get_or_insert(at);
         notes.began.get_or_insert(page.asked_at);
         // A stamp in the future proves nothing about the system's clock.

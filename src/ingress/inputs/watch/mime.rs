@@ -89,8 +89,10 @@ impl ReceivedMail {
         let topmost: BTreeMap<_, _> = headers.into_iter().rev().collect();
         let html = content.pages.join("\n");
         let text = if content.texts.is_empty() { html_to_text(&html) } else { content.texts.join("\n") };
-        let date =
-            mail.date().filter(|date| date.is_valid()).map(|date| Timestamp(date.to_timestamp() * 1000));
+        let date = mail
+            .date()
+            .filter(mail_parser::DateTime::is_valid)
+            .map(|date| Timestamp(date.to_timestamp() * 1000));
         let name = mail.from().and_then(|from| from.first()?.name());
         let data = Value::map([
             ("id", Value::from(&*id)),
@@ -116,7 +118,7 @@ impl ReceivedMail {
 pub(super) fn summarize(raw: &[u8]) -> Value {
     let mail = split_head(raw).ok().and_then(|(head, _)| parse_head(head));
     let Some(mail) = mail else { return Value::Null };
-    let date = mail.headers().get("date").map(|date| date.raw_value()).unwrap_or_default();
+    let date = mail.headers().get("date").map_or_default(|date| date.raw_value());
     Value::map([
         ("from", list_addresses(mail.from())),
         ("subject", mail.subject().unwrap_or_default().into()),

@@ -81,7 +81,7 @@ impl UploadedLines {
             let shown = request.receiver.source.mask.redact(&line);
             let [id, date, amount, currency, name, text] =
                 ["id", "date", "amount", "currency", "name", "information"]
-                    .map(|name| shown.get(name).map(Value::to_plain_text).unwrap_or_default());
+                    .map(|name| shown.get(name).map_or_default(Value::to_plain_text));
             let (fate, record, why) =
                 match steps.iter().map(|(_, step)| step).find(|step| !matches!(step, IngressStep::Ignore)) {
                     Some(IngressStep::Deliver(message, _)) => {

@@ -44,7 +44,7 @@ impl XmlElement {
         let in_types =
             self.children_named(WSDL, "types").flat_map(|types| types.children_named(XSD, "schema"));
         let is_schema = self.namespace == XSD && self.name == "schema";
-        in_types.chain(Some(self).filter(|_| is_schema))
+        in_types.chain(is_schema.then_some(self))
     }
 
     /// Returns the places of other files that this one needs.

@@ -14,7 +14,7 @@ const FILE: &str = "processes/order.test.yaml";
 /// Returns the locations of a test file's problems and failures, and its number of cases.
 fn locate_failures(process: &Process, text: &str) -> (Vec<Place>, usize) {
     let reader = Reader::default();
-    let results = reader.read(FILE, text).map(|node| cases::run(&node, process)).unwrap_or_default();
+    let results = reader.read(FILE, text).map_or_default(|node| cases::run(&node, process));
     let problems = reader.into_problems();
     assert!(problems.iter().all(|problem| problem.fix.is_some()), "{problems}");
     let failed = results.iter().filter_map(|result| result.failure.as_ref().map(|f| f.place.clone()));

@@ -435,7 +435,7 @@ impl Story for InvoiceStory {
             let step = if *call.name == *"book_payment" { "" } else { "step `post`: " };
             return Err(format!("{step}the period is locked"));
         }
-        let reference = call.input.get("reference").map(Value::to_plain_text).unwrap_or_default();
+        let reference = call.input.get("reference").map_or_default(Value::to_plain_text);
         let units = to_units(call.input.get("amount"));
         Ok(match &*call.name {
             "read" => self.read(scene, call),

@@ -60,6 +60,6 @@ mod tests {
     #[test]
     fn the_largest_row_of_zeros_reads_back() {
         let rows = vec![0; syncline_base::codec::PAYLOAD_MAX];
-        assert!(decode_block(&encode_block(&rows)) == Some(rows));
+        assert_eq!(decode_block(&encode_block(&rows)), Some(rows));
     }
 }

@@ -68,7 +68,7 @@ async fn work(journal: &SharedJournal, told: &mut Acknowledgements, round: usize
 /// from here on.
 async fn check(journal: &SharedJournal, told: &mut Acknowledgements, round: usize) {
     let mut records = 0;
-    for n in 0..ENTITIES {
+    for (n, acked) in told.acked.iter_mut().enumerate() {
         let loaded = journal.load(&id(&entity(n))).await.unwrap();
         let mut prev = Hash::default();
         let mut hashes = Vec::new();
@@ -78,7 +78,6 @@ async fn check(journal: &SharedJournal, told: &mut Acknowledgements, round: usiz
             prev = codec::record_hash(frame).unwrap();
             hashes.push(prev);
         }
-        let acked = &mut told.acked[n];
         assert!(hashes.starts_with(acked), "round {round}: {} acked, {} found", acked.len(), hashes.len());
         assert!(hashes.len() <= acked.len() + 1, "round {round}: more than was in flight");
         records += hashes.len();

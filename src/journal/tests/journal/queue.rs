@@ -75,7 +75,7 @@ impl TestQueue {
 
     pub(super) async fn measure(&self) -> IntakeDepth {
         let queues = self.store.list_queues(&[self.name.home]).await.unwrap();
-        queues.iter().find(|(name, _)| *name == self.name).map(|(_, depth)| *depth).unwrap_or_default()
+        queues.iter().find(|(name, _)| *name == self.name).map_or_default(|(_, depth)| *depth)
     }
 
     /// Stores the batches up to `last`, and removes the first and the third.

@@ -66,7 +66,7 @@ async fn the_library_shares_a_budget_as_the_rules_do() {
     for seed in 0..HISTORIES {
         let mut rng = StdRng::seed_from_u64(seed);
         let rate = ShareRate { calls: rng.random_range(1..40), per_ms: 1_000, burst: rng.random_range(1..5) };
-        let rate = Some(rate).filter(|_| seed % 4 != 0);
+        let rate = (seed % 4 != 0).then_some(rate);
         let slots_max = rng.random_range(1..6);
         let (mut rules, mut now) = (Shares::default(), 1_795_000_000_000 + i64::from(rng.next_u32() % 5_000));
         let key = format!("history:{seed}");

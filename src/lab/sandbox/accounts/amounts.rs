@@ -8,7 +8,7 @@ use syncline_actors::value::Value;
 
 /// Returns the text at a path; empty if there is none.
 pub(in crate::sandbox) fn read_text(record: &Value, path: &str) -> String {
-    record.path(path).filter(|value| !value.is_null()).map(Value::to_plain_text).unwrap_or_default()
+    record.path(path).filter(|value| !value.is_null()).map_or_default(Value::to_plain_text)
 }
 
 pub(in crate::sandbox) fn read_number(record: &Value, path: &str) -> Decimal {

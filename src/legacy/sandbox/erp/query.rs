@@ -25,7 +25,7 @@ pub(super) fn find_operation(call: &VendorCall) -> Option<VendorOperation> {
 pub(super) fn read_literal(call: &VendorCall) -> String {
     let query = call.text("q").unwrap_or_default();
     let quoted = query.split_once('\'').and_then(|(_, rest)| rest.rsplit_once('\''));
-    quoted.map(|(text, _)| text.replace("''", "'")).unwrap_or_default()
+    quoted.map_or_default(|(text, _)| text.replace("''", "'"))
 }
 
 /// Returns rows as the only page of an answer.

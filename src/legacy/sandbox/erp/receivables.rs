@@ -42,7 +42,7 @@ fn amount(record: &Value, path: &str) -> Decimal {
 }
 
 fn text(record: &Value, path: &str) -> String {
-    record.path(path).map(Value::to_plain_text).unwrap_or_default()
+    record.path(path).map_or_default(Value::to_plain_text)
 }
 
 impl Receivables {

@@ -112,7 +112,7 @@ impl Gate {
     /// Checks that no effect leaves a node whose lease is in doubt.
     fn check(&self, request: &WireRequest) -> Result<(), String> {
         let ground = &self.line.ground;
-        let key = request.headers.get("idempotency-key").map(|key| key.to_str().unwrap()).unwrap_or_default();
+        let key = request.headers.get("idempotency-key").map_or_default(|key| key.to_str().unwrap());
         let Some(entity) = ground.book().effects.get(key).map(|known| known.entity.clone()) else {
             return Ok(());
         };

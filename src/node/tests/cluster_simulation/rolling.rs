@@ -46,7 +46,7 @@ async fn restart_each(ground: &Arc<Simulation>, nodes: Vec<Arc<Running>>) {
 
 /// Asks the ready nodes for one entity after the other, without end. A read finds its shard as a message does.
 async fn ask(ground: &Simulation, answers: &mut JoinSet<Option<String>>) {
-    for number in 0.. {
+    for number in 0..=u64::MAX {
         let node = ground.node().expect("only one node restarts at a time");
         answers.spawn(async move {
             let error = node.state(&order(number)).await.err()?;

@@ -81,7 +81,7 @@ impl Sale {
             }
             for one in plan.get("postings").and_then(Value::as_list).unwrap_or_default() {
                 let [kind, reference, day] = ["kind", "reference", "date"].map(|name| read_text(one, name));
-                let amount = one.path("amount.amount").map(Value::to_plain_text).unwrap_or_default();
+                let amount = one.path("amount.amount").map_or_default(Value::to_plain_text);
                 let known = if next == "record" { "known " } else { "" };
                 steps.push(format!("{known}{kind} {reference} {day} {amount}").replace("  ", " "));
                 let is_new = next == "invoice" || next == "sales_order";

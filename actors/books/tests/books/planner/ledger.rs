@@ -41,7 +41,7 @@ pub(super) struct Ledger {
 }
 
 pub(super) fn read_text(value: &Value, name: &str) -> String {
-    value.get(name).map(Value::to_plain_text).unwrap_or_default()
+    value.get(name).map_or_default(Value::to_plain_text)
 }
 
 fn read_hundredths(value: &Value, path: &str) -> i64 {

@@ -16,7 +16,7 @@ fn split_name(name: &ObjectName) -> Vec<&Ident> {
 
 /// Returns the last part of a name, in lower case.
 fn to_last_key(name: &ObjectName) -> String {
-    split_name(name).pop().map(to_key).unwrap_or_default()
+    split_name(name).pop().map_or_default(to_key)
 }
 
 impl<'s> StatementNames<'s> {
