@@ -85,7 +85,7 @@ async fn a_user_who_may_not_load_the_functions_learns_how_an_admin_can() {
     assert!(text.contains("trust_store_durability"), "{text}");
     let wrong = RedisOptions { password: Some("guess".into()), ..options() };
     let Err(error) = Redis::open(wrong).await else { panic!("it was let in") };
-    assert!(error.to_string().contains("Password") && !error.to_string().contains("guess"), "{error}");
+    assert!(error.to_string().contains("password") && !error.to_string().contains("guess"), "{error}");
 }
 
 #[tokio::test]
