@@ -71,11 +71,11 @@ impl<'a> Evaluator<'a> {
             }
             ExprNode::Arithmetic(operator, sides) => {
                 let (left, right) = self.eval_both(sides)?;
-                operator.apply(&left, &right)
+                operator.apply(&left, &right).map_err(|fault| name_sides(fault, sides))
             }
             ExprNode::Compare(comparison, sides) => {
                 let (left, right) = self.eval_both(sides)?;
-                comparison.holds(&left, &right).map(bool_value)
+                comparison.holds(&left, &right).map(bool_value).map_err(|fault| name_sides(fault, sides))
             }
             ExprNode::Equal(sides, wanted) => {
                 let (left, right) = self.eval_both(sides)?;
@@ -173,7 +173,7 @@ impl<'a> Evaluator<'a> {
 
     fn eval_bool(&mut self, node: &'a ExprNode, symbol: &str) -> Result<bool, EvalFault> {
         let value = self.eval(node)?;
-        as_bool(&value, symbol)
+        as_bool(&value, symbol).map_err(|fault| fault.name_operands(node.name_member()))
     }
 
     /// Evaluates `&&` or `||`. The operand that decides alone does so whatever the other is, even an error.
@@ -425,6 +425,11 @@ fn is_part_of_variable(node: &ExprNode) -> bool {
 /// Returns a boolean, borrowed.
 fn bool_value<'a>(value: bool) -> Val<'a> {
     Val::Lent(if value { &TRUE } else { &FALSE })
+}
+
+#[cold]
+fn name_sides(fault: EvalFault, sides: &[ExprNode; 2]) -> EvalFault {
+    fault.name_operands(sides.iter().filter_map(ExprNode::name_member))
 }
 
 fn as_bool(value: &Val<'_>, symbol: &str) -> Result<bool, EvalFault> {

@@ -20,6 +20,18 @@ impl EvalFault {
         Self::Wrong(message.into())
     }
 
+    /// Names the members that an operator was given.
+    #[cold]
+    pub(super) fn name_operands<'n>(self, names: impl IntoIterator<Item = &'n str>) -> Self {
+        let names: Vec<_> = names.into_iter().map(|name| format!("`{name}`")).collect();
+        match self {
+            Self::Wrong(message) if !names.is_empty() => {
+                Self::wrong(format!("{message} (from {})", names.join(" and ")))
+            }
+            other => other,
+        }
+    }
+
     /// Puts `lead`, which names a function and its place, before the reason.
     #[cold]
     pub(super) fn put_within(self, lead: &str) -> Self {

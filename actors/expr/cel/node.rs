@@ -68,6 +68,15 @@ pub(super) enum ExprNode {
 }
 
 impl ExprNode {
+    /// Returns the name of the member of a variable of a loop or function that it reads. A fault shows the scope's own variables anyway.
+    pub(super) fn name_member(&self) -> Option<&str> {
+        match self {
+            Self::Member(_, name) => Some(name),
+            Self::Default(parts) => parts.first()?.name_member(),
+            _ => None,
+        }
+    }
+
     /// Returns its value, if that is the same whatever the data is.
     pub(super) fn to_constant(&self) -> Option<Val<'static>> {
         match self {

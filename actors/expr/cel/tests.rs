@@ -232,6 +232,21 @@ fn references_name_what_is_looked_at() {
 }
 
 #[test]
+fn a_fault_within_a_loop_names_the_member() {
+    let order = Value::from_json(br#"{"lines": [{"count": "2", "is_gift": "false"}]}"#, usize::MAX).unwrap();
+    for (test, name) in [
+        ("0 < line.count", "count"),
+        ("line.count * 2 > 0", "count"),
+        ("!default(line.is_gift, false)", "is_gift"),
+    ] {
+        let expr =
+            Expr::compile(&format!("order.lines.filter(line, {test})"), &Names::new(["order"])).unwrap();
+        let said = expr.eval(&Scope::new().with("order", &order)).unwrap_err().to_string();
+        assert!(said.contains(&format!("(from `{name}`)")), "{said}");
+    }
+}
+
+#[test]
 fn sources_are_bounded() {
     let names = Names::new(["order"]);
     assert!(Expr::compile(&"1+".repeat(3000), &names).is_err());
