@@ -48,6 +48,10 @@ impl SystemShapes {
                     return AnswerVerdict::WithoutRecord;
                 }
             }
+            // The field is empty already, perhaps by the sync's own write, and no witness could be asked about it.
+            Some(AnsweredRecord { losses: Some((absences, losses)), .. }) if losses.is_empty() => {
+                held = held.filter(|_| !self.excuse(absences, log, visit));
+            }
             // Witnesses are asked also about a record that is held already, since they settle the doubt within seconds.
             Some(AnsweredRecord { id, losses: Some((absences, losses)), .. }) => {
                 let clearing = self.judge_clearing(absences, losses, Some(id), visit);

@@ -229,6 +229,24 @@ impl SystemShapes {
         })
     }
 
+    /// Forgets the doubts that only the absences of this harmless reading have raised. Returns true if no other one holds it.
+    pub(crate) fn excuse(&self, absences: &Absences, log: &ReadLog, visit: Visit) -> bool {
+        let streams = &mut self.state.lock().streams;
+        for absent in &absences.members {
+            let Some(stream) = streams.get_mut(&absent.stream) else { continue };
+            stream.members[absent.at].suspicion.take_if(|one| {
+                one.deviation == Deviation::Missing { successor: None }
+                    && !one.is_firm
+                    && one.documents <= 1
+                    && one.field.is_none()
+            });
+        }
+        let read = log.documents.iter().filter_map(|document| streams.get(&document.stream));
+        let mut suspicions =
+            read.flat_map(|stream| &stream.members).filter_map(|member| member.suspicion.as_ref());
+        !suspicions.any(|one| one.held_at == Some(visit.now))
+    }
+
     /// Returns the fields for which witnesses are to be read now.
     pub fn take_witness_requests(&self, now: Timestamp) -> Vec<WitnessRequest> {
         let SystemState { streams, witnesses, .. } = &mut *self.state.lock();

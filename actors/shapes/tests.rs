@@ -466,6 +466,24 @@ fn a_message_empties_a_field_at_once_beside_a_similar_member_that_was_always_the
 }
 
 #[test]
+fn a_reading_goes_on_without_a_usual_member_whose_field_is_empty_already() {
+    let (mut system, without) =
+        (System::new(CUSTOMER).learn(200, USUAL), r#""total": "1", "status": "paid""#);
+    for _ in 0..4 {
+        let (mut log, _) = system.trace(without);
+        let (id, losses) = (
+            &EntityId::new("customer", "1").unwrap(),
+            system.shapes.list_absences(&log).zip(Some(Vec::new())),
+        );
+        let visit = Visit { now: system.now, held_since: None, subject: 0, stage: MappingStage::Complete };
+        let record = AnsweredRecord { id, is_read: true, losses };
+        assert_eq!(system.shapes.judge_answers(&mut log, None, Some(&record), visit), AnswerVerdict::Fits);
+    }
+    assert!(!system.shapes.has_suspicions());
+    assert!(system.sync(without, true, None).is_some(), "a record that has a phone");
+}
+
+#[test]
 fn a_reading_knows_what_the_listing_has_learnt() {
     let mut system = System::new(CUSTOMER);
     let rows: Vec<_> = (0..20).map(|id| format!(r#"{{"id": {id}, {USUAL}}}"#)).collect();
