@@ -11,6 +11,7 @@ class Alteration:
     member: str
     to: str = ""  # the new name or value, or the name of the map around the member
     old: str = ""  # the value that is respelt or replaced
+    is_flag: bool = True  # False if the member has other values too, so that false means empty, as in Odoo
     sent: list = field(default_factory=list)  # each altered member, as (name, value), with its value before
 
     def __str__(self):
@@ -61,7 +62,7 @@ KINDS = {
     "nested": lambda change, value: {change.to: {change.member: value}},
     "retired": lambda change, value: {change.member: None, change.to: value},
     "dropped": lambda change, value: {},
-    "retyped": lambda change, value: {change.member: retype(value)},
+    "retyped": lambda change, value: {change.member: value if value is False and not change.is_flag else retype(value)},
     "respelt": lambda change, value: {change.member: value.swapcase() if value == change.old else value},
     "revalued": lambda change, value: {change.member: change.to if value == change.old else value},
 }

@@ -11,6 +11,7 @@ import pytest
 from erps import ERPS
 from sync_scenes import RealSync, Sync
 from test_sync import FAKES
+from trials import CHANGES
 
 SCENES = {
     f"{system}-{kind}s": partial(Sync if system in FAKES else RealSync, package=system, kind=kind)
@@ -45,3 +46,5 @@ def test_no_change_writes_a_wrong_value_and_each_that_matters_is_named(tmp_path,
     assert verdicts
     faults = [f"{change}: {verdict}" for change, verdict in verdicts.items() if verdict not in ("same", "named", "stopped")]
     assert not faults, "\n".join(faults)
+    unnamed = [change for change, verdict in verdicts.items() if verdict == "stopped" and " revalued " not in change]
+    assert len(unnamed) <= CHANGES, f"too many exceptions do not name their member: {unnamed}"

@@ -174,7 +174,11 @@ class Scene(contextlib.ExitStack):
             [Alteration("renamed", name, draw.choice([f"{name}_new", "successor"])) for name in read],
             [Alteration("nested", name, "moved") for name in read],
             [Alteration("dropped", name) for name in read],
-            [Alteration("retyped", name) for name, values in read.items() if any(retype(one) != one for one in values)],
+            [
+                Alteration("retyped", name, is_flag=all(isinstance(one, bool | None) for one in values))
+                for name, values in read.items()
+                if any(retype(one) != one for one in values)
+            ],
             [
                 draw.choice([Alteration("revalued", name, "novel", old), Alteration("respelt", name, old=old)])
                 for name, old in choices
@@ -215,7 +219,7 @@ class Scene(contextlib.ExitStack):
                 return "same"
             if quiet > QUIET and any(name.search(report) for report in reports):
                 return "named"
-            if quiet > QUIET and is_unknown and self.node.list_exceptions():
+            if quiet > QUIET * (1 if is_unknown else 5) and self.node.list_exceptions():
                 return "stopped"
             # A call whose answer is unclear is reported only after two minutes.
             if quiet > (PATIENCE * 1.25 if self.is_calling() and not reports else PATIENCE / 4):

@@ -29,13 +29,15 @@ class Billing(Stripe):
     def read(self, kind, id_, parameters):
         if kind == "balance":
             return {"available": [], "pending": []}
-        answer = super().read(kind, id_, parameters)
+        after, limit = parameters.get("starting_after"), parameters.get("limit")
+        answer = super().read(kind, id_, parameters | {"starting_after": None, "limit": len(self.objects)})
         if id_ or kind == "account":
             return answer
         found = [one for one in answer["data"][::-1] if one.get("invoice") == parameters.get("invoice", one.get("invoice"))]
         if kind == "event":
             found = [one for one in found if one["type"].startswith(parameters.get("type", "").removesuffix("*"))]
-        return to_list(found)
+        found = found[found.index(self.objects[after]) + 1 :] if after else found
+        return to_list(found[:limit]) | {"has_more": len(found) > limit}
 
     def write(self, kind, id_, parameters):
         if kind != "subscription_item":

@@ -54,7 +54,7 @@ def wait_for_summary(node, kind):
 
 def expect_invoice(shop, node, number):
     shop.orders.append(build_order(number, NOW, NOW))
-    node.run_program("source", "poll", "woocommerce")
+    node.poll("woocommerce")
     node.wait_until(
         lambda: (node.read_entity(f"order/woocommerce-{number}") or {}).get("fields", {}).get("invoice"), "an invoice"
     )

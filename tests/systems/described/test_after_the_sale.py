@@ -106,10 +106,6 @@ class Shop:
 
 
 class Story(Node):
-    def poll(self, source):
-        self.wait_until(lambda: (self.read_entity(f"poll/{source}") or {}).get("status") == "idle", f"the poll of {source}")
-        self.run_program("source", "poll", source)
-
     def wait_for_books(self, **balances):
         wanted = {account: Decimal(str(amount)) for account, amount in balances.items()}
         self.wait_for(lambda: self.xero.read_books() == wanted, lambda: f"{wanted}, not {self.xero.read_books()}")
