@@ -135,6 +135,7 @@ pub struct KeepCallsRequest {
     pub connector: Option<String>,
     /// The record whose calls are kept: `kind/key`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(pattern(crate::patterns::ENTITY))]
     pub record: Option<String>,
     /// A duration such as `1h` or a time, at most a day ahead; `now` ends it.
     pub until: String,
@@ -153,5 +154,6 @@ pub struct CallKeeping {
 #[serde(deny_unknown_fields)]
 pub struct RevealCallsRequest {
     /// `kind/key`.
+    #[schemars(pattern(crate::patterns::ENTITY))]
     pub record: String,
 }

@@ -29,6 +29,7 @@ BEYOND_SCHEMA = [
     r"/v1/batches/.*: it is a picture",
     # Members that need or exclude each other.
     r"(send|choose) one of|`end` deploys no files|only messages in quarantine|type of the rows is missing|erasures: `reason`",
+    r"keep: name either|eval: `entry` is for",
 ]
 
 
