@@ -116,12 +116,13 @@ impl ReceivedMail {
 
 /// Returns the headers by which a person finds a mail, as far as its beginning has them.
 pub(super) fn summarize(raw: &[u8]) -> Value {
-    let mail = split_head(raw).ok().and_then(|(head, _)| parse_head(head));
-    let Some(mail) = mail else { return Value::Null };
-    let date = mail.headers().get("date").map_or_default(|date| date.raw_value());
+    let Ok((head, _)) = split_head(raw) else { return Value::Null };
+    let mail = parse_head(head);
+    let headers = mail.as_ref().map(Message::headers);
+    let date = headers.and_then(|all| all.get("date")).map_or_default(|date| date.raw_value());
     Value::map([
-        ("from", list_addresses(mail.from())),
-        ("subject", mail.subject().unwrap_or_default().into()),
+        ("from", list_addresses(headers.and_then(|all| all.from()))),
+        ("subject", headers.and_then(|all| all.subject()).unwrap_or_default().into()),
         ("date", String::from_utf8_lossy(date).trim().into()),
     ])
 }
