@@ -119,7 +119,7 @@ await play({
 
   async 'a system is paused for an hour, and everybody sees it'({ office, page }) {
     await navigate(page, 'Systems');
-    const pause = page.locator('details.act', { has: page.locator('input[value=accounts]') });
+    const pause = page.locator('details.act', { hasText: 'Pause', has: page.locator('input[value=accounts]') });
     await pause.locator('summary').click();
     await pause.getByLabel('Reason').fill('stocktaking');
     await pause.getByRole('button', { name: 'Pause' }).click();

@@ -102,7 +102,7 @@ def config(folder, vendor):
     connector = {
         "connector": "server", "owner": OWNER, "base_url": vendor.url, "auth": {"scheme": "bearer", "token": {"ref": "env:VENDOR_TOKEN"}},
         "class": {"failure_tolerance": "2s"}, "retry": {"base": "50ms", "cap": "1s"}, "limits": {"concurrency": 16},
-        "operations": {"report": report},
+        "breaker": {"failures": 10_000, "open_for": "1s"}, "operations": {"report": report},
     }  # fmt: skip
     preset = {
         "preset": "open", "title": "Open", "docs": "https://example.com", "verify": {"scheme": "none", "allow_unsigned": True},

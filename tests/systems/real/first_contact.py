@@ -38,8 +38,8 @@ def plan_orders(erp: Any, connector: str, known: Integration, folder: Path) -> N
     assert "GONE" in stops["woocommerce-702"] and "Large order" in stops["woocommerce-703"], stops
     assert found["writes"] == {f"{connector}.ensure_customer": 3, f"{connector}.book_order": 3}, found
     assert erp.read_books() == before
-    buyer = {"reference": "-", "customer": {"name": "Anna Berger 701", "email": "anna701@example.com"}, "currency": "EUR"}
-    assert not integration.call(connector, "find_customer", buyer).get("id")
+    buyers = [["name", "like", "%Berger 70%"]]
+    assert not (erp.call("party.party", "search", buyers) if connector == "tryton" else erp.search("res.partner", buyers, "id"))
     sample = Path(found["sample"]["file"]).read_text()
     assert not [word for word in ("Berger", "anna7", "Hafenstr") if word in sample], sample
     assert "5 cases passed" in integration.test("--filter", "document ")
