@@ -207,7 +207,7 @@ GROUPS = {
     ),
     "changes-all": Group(
         "seeded changes in the shipped systems, and 10,000 unchanged records",
-        45,
+        30,
         ("python", "postgres", "node"),
         {"all changes": "scripts/systems tests/changes -m long"},
         environment={"CHANGE_SEED": "{seed}"},
