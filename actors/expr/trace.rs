@@ -159,6 +159,8 @@ pub struct ReadLog {
     pub documents: Vec<DocumentReads>,
     /// The document and the member of each map, by its address.
     maps: HashedMap<(usize, u16)>,
+    /// The document's own map for each copy with further members, by the copy's address.
+    originals: HashedMap<Value>,
     /// Keeps those addresses from being used again.
     kept: Vec<Value>,
     /// The stream of the next document.
@@ -284,6 +286,10 @@ impl ReadLog {
 
     fn note_read(&mut self, of: &Value, name: &str, found: Option<&Value>, is_computed: bool) {
         let (Value::Map(entries), Some(place)) = (of, self.find(of)) else { return };
+        // A member that the mapping has put there says nothing about the system.
+        if self.originals.get(&to_address(entries)).is_some_and(|original| original.get(name) != found) {
+            return;
+        }
         let Some(at) = self.find_member(place, name, is_computed) else { return };
         self.last = place.0;
         let DocumentReads { members, fingerprint, is_fresh, .. } = &mut self.documents[place.0];
@@ -416,6 +422,10 @@ pub(crate) fn note_copy(original: &Value, copy: &Value) {
         if let (Some(place), Value::Map(entries), None) = (log.find(original), copy, log.find(copy)) {
             log.maps.insert(to_address(entries), place);
             log.kept.push(copy.clone());
+            let earlier =
+                if let Value::Map(own) = original { log.originals.get(&to_address(own)) } else { None };
+            let original = earlier.unwrap_or(original).clone();
+            log.originals.insert(to_address(entries), original);
         }
     });
 }

@@ -484,6 +484,13 @@ fn a_reading_goes_on_without_a_usual_member_whose_field_is_empty_already() {
 }
 
 #[test]
+fn a_member_that_the_mapping_merges_into_a_document_does_not_hide_an_absent_one() {
+    let mapping = "{'id': body.id, 'phone': merge(body, {'phone': default(body.phone.number, null)}).phone}";
+    let mut system = System::new(mapping).learn(5, r#""phone": {"number": "+49 40 1"}"#);
+    assert_eq!(system.sync("", true, None).unwrap(), "`phone` is missing");
+}
+
+#[test]
 fn a_reading_knows_what_the_listing_has_learnt() {
     let mut system = System::new(CUSTOMER);
     let rows: Vec<_> = (0..20).map(|id| format!(r#"{{"id": {id}, {USUAL}}}"#)).collect();
