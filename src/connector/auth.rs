@@ -8,7 +8,8 @@ pub(crate) mod jwt;
 pub mod login;
 pub(crate) mod oauth1;
 pub mod renewal;
-pub(crate) mod seal;
+#[doc(hidden)]
+pub mod seal;
 #[doc(hidden)]
 pub mod secrets;
 pub(crate) mod session;

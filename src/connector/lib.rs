@@ -36,4 +36,6 @@ pub use connectors::{ConnectorClients, ConnectorDeps};
 pub use error::Error;
 pub use openid::OpenIdProvider;
 pub use openid::key_set::OpenIdKeySet;
+#[doc(hidden)]
+pub use resolve::check_settings;
 pub use resolve::{find_address, read_reference};

@@ -69,6 +69,15 @@ pub(crate) fn resolve(
     }
 }
 
+/// Checks that a node could open `connector` with these settings. The error has every problem, but never a secret.
+#[doc(hidden)]
+pub fn check_settings(
+    connector: &ConnectorDef,
+    lookup: &dyn Fn(&str) -> Option<String>,
+) -> Result<(), Vec<String>> {
+    resolve(connector, lookup).map(drop)
+}
+
 /// Looks up and checks only the base URL, and returns it without a trailing slash.
 pub(crate) fn resolve_address(
     connector: &ConnectorDef,

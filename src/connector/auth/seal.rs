@@ -21,7 +21,7 @@ const ID: usize = 4;
 
 /// The keys that seal tokens. The first seals, all open, so that a key can be replaced while tokens are sealed with the one before.
 #[derive(Clone)]
-pub(crate) struct SealingKeys(Vec<SealingKey>);
+pub struct SealingKeys(Vec<SealingKey>);
 
 #[derive(Clone)]
 struct SealingKey {
@@ -37,7 +37,7 @@ impl fmt::Debug for SealingKeys {
 
 impl SealingKeys {
     /// Reads keys from a secret: one in each line, the newest first. The error completes a sentence that begins with the setting's name.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String> {
         let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
         if lines.is_empty() || lines.iter().any(|line| line.len() < KEY_LENGTH_MIN) {
             return Err(format!(
@@ -48,7 +48,7 @@ impl SealingKeys {
     }
 
     /// Seals `content` for one purpose.
-    pub(crate) fn seal(&self, purpose: &str, content: &[u8]) -> String {
+    pub fn seal(&self, purpose: &str, content: &[u8]) -> String {
         let sealing = self.0.first().expect("there is at least one key");
         let nonce: [u8; NONCE_LEN] = random();
         let mut sealed = content.to_vec();
@@ -60,7 +60,7 @@ impl SealingKeys {
     }
 
     /// Returns the content that was sealed for this purpose. `None` if no key opens it, or if it was changed.
-    pub(crate) fn open(&self, purpose: &str, sealed: &str) -> Option<Vec<u8>> {
+    pub fn open(&self, purpose: &str, sealed: &str) -> Option<Vec<u8>> {
         let bytes = URL_SAFE_NO_PAD.decode(sealed).ok()?;
         let (id, rest) = bytes.split_at_checked(ID)?;
         let (nonce, sealed) = rest.split_at_checked(NONCE_LEN)?;
@@ -83,7 +83,7 @@ impl SealingKey {
 }
 
 /// Returns random bytes that nobody can guess.
-pub(crate) fn random<const N: usize>() -> [u8; N] {
+pub fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     SystemRandom::new().fill(&mut bytes).expect("the system has random numbers");
     bytes
