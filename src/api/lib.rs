@@ -42,6 +42,7 @@ mod sheet;
 mod source;
 mod store;
 mod sync;
+mod tables;
 mod tie_out;
 mod undo;
 mod waiting;
@@ -149,6 +150,11 @@ pub use store::{ClockConfirmation, DamageInfo, RestoreConfirmation, RestoreInfo,
 pub use sync::{
     DifferingField, FirstSync, IdComparison, OperateSync, PlannedSystem, SYNC_COUNT_MAX, SyncDecisions,
     SyncPlan, SyncRow, SyncRowRecord, SyncStep, render_sync_csv,
+};
+#[doc(hidden)]
+pub use tables::{
+    LookupColumn, LookupKind, LookupRow, LookupTable, OperateTables, RowCells, RowChange, RowEdit, RowOffer,
+    RowProposal, RowState, SavedRows, SystemTables, TableQuery, TableTrial, TrialEnd, TriedOrder,
 };
 pub use tie_out::{
     AcceptFindingsRequest, FindingCause, FindingDocument, FindingEffect, FindingGroup, FindingStanding,

@@ -204,6 +204,11 @@ pub trait Operate:
     fn finance(&self) -> Option<&dyn crate::OperateFinance> {
         None
     }
+    /// Returns the operations on lookup tables, if there are any.
+    #[doc(hidden)]
+    fn tables(&self) -> Option<&dyn crate::OperateTables> {
+        None
+    }
     /// Returns the operations about the calls of records, if there are any.
     #[doc(hidden)]
     fn calls(&self) -> Option<&dyn crate::OperateCalls> {

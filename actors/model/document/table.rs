@@ -18,6 +18,8 @@ use crate::definitions::SharedDefinitions;
 use crate::document::{Reader, suggest};
 use crate::value::{SmolStr, Value};
 
+#[doc(hidden)]
+pub use column::list_countries;
 pub use column::{CellType, TypedColumn};
 pub(crate) use layout::fold_name;
 

@@ -25,7 +25,7 @@ use crate::telemetry::{self, trace};
 const RETRY_AFTER: u64 = 2;
 
 /// Routes that accept or build large files, wait for another system, or do work that grows with the store. They have their own timeouts.
-const LONG: [&str; 36] = [
+const LONG: &[&str] = &[
     "/v1/privacy/erasures",
     "/v1/privacy/export",
     "/v1/privacy/receipt",
@@ -37,6 +37,7 @@ const LONG: [&str; 36] = [
     "/v1/activity",
     "/edits",
     "/setup",
+    "/systems/{name}",
     "/receivables",
     "/receivables.csv",
     "/v1/receivables",

@@ -115,6 +115,11 @@ impl CellType {
     }
 }
 
+/// Returns the code and the English name of each country.
+pub fn list_countries() -> impl Iterator<Item = (&'static str, &'static str)> {
+    COUNTRIES.lines().filter_map(|line| Some((&line[..2], line.split(';').find(|name| name.len() > 3)?)))
+}
+
 /// Returns the code of the country that has this code or name.
 fn find_country(name: &str) -> Option<&'static str> {
     static CODES: LazyLock<BTreeMap<String, &str>> = LazyLock::new(|| {
