@@ -27,7 +27,7 @@ const localizeTimes = () => {
 // Where a table does not fit, each row becomes a card, in which each value needs the heading of its column. As a card it would lose its role.
 let tables = [];
 const labelTables = () => {
-  tables = [...document.querySelectorAll("table:has(> thead):not(:has([colspan]))")];
+  tables = [...document.querySelectorAll("table:has(> thead):not(:has([colspan]), .scrolls > *)")];
   for (const table of tables) {
     const names = [...table.tHead.rows[0].cells].map((cell) => cell.textContent.trim());
     const roles = [["table", [table]], ["rowgroup", [table.tHead, ...table.tBodies]], ["row", table.rows]];

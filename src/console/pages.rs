@@ -23,6 +23,7 @@ pub(crate) mod evidence;
 mod exceptions;
 mod failure;
 mod figures;
+mod icons;
 mod inbox;
 mod integrations;
 mod layout;
@@ -122,6 +123,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .route("/processes", get(show_processes))
         .route("/processes/{process}", get(figures::show_process))
         .route("/figures", get(figures::show_overview))
+        .route("/reports", get(figures::show_overview))
         .route("/figures.csv", get(figures::export))
         .merge(close::routes())
         .route("/slo", get(show_slo))
@@ -157,7 +159,9 @@ async fn serve_style() -> impl IntoResponse {
     (
         headers,
         concat!(
+            include_str!("frame.css"),
             include_str!("console.css"),
+            include_str!("cards.css"),
             include_str!("finance.css"),
             include_str!("pages/debug/debug.css"),
             include_str!("pages/close/report.css")

@@ -39,7 +39,7 @@ async function act(invoice, action, fill) {
 
 const steps = {
   async fetch() {
-    assert.equal(await menu.getByRole('link').filter({ visible: true }).count(), 7 + 1, 'and the account');
+    assert.equal(await menu.getByRole('link').filter({ visible: true }).count(), 9 + 1, 'and the account');
     await open('Set-up');
     await button('Check Tryton').click();
     await see('It has all that Syncline checks for');

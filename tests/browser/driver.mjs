@@ -63,11 +63,11 @@ export async function inspectPage(page, name) {
   }
 }
 
-/** Follows an entry of the navigation, also one that is folded under More. */
+/** Follows an entry of the navigation, also one that is folded under "For engineers". */
 export async function navigate(page, name) {
   const menu = page.getByRole('navigation', { name: 'Pages' });
   await menu.getByRole('link', { name: 'Inbox' }).waitFor();
-  if (!(await menu.getByRole('link', { name }).count())) await menu.getByText('More', { exact: true }).click();
+  if (!(await menu.getByRole('link', { name }).count())) await menu.getByText('For engineers', { exact: true }).click();
   await menu.getByRole('link', { name }).click();
 }
 

@@ -183,7 +183,7 @@ fn render_trial(
     let failed = diagnosis.evaluation.as_ref().map(|evaluation| evaluation.result.expression.as_str());
     let shown = tried.and_then(|tried| tried.as_ref().ok()).or(diagnosis.evaluation.as_ref());
     html! {
-        form.trial id="try" action={ (entity_path(&diagnosis.entity)) "/debug#try" } {
+        form.try id="try" action={ (entity_path(&diagnosis.entity)) "/debug#try" } {
             @if let Some(number) = exception { input type="hidden" name="exception" value=(number); }
             label for="expression" { "Try" }
             input.code id="expression" name="expression" value=[typed.or(failed)] required maxlength="4096"

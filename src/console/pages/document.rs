@@ -48,7 +48,7 @@ pub(super) fn render_top(
     html! {
         p.quiet { a href="/records" { "Records" } " / " a href=(format!("/records?process={}", encode(to_kind(&card.id)))) { (overview.title) } }
         div.top {
-            div {
+            hgroup {
                 h1 { (to_name(card)) " " span class=(record::to_pill(entity).0) { (capitalize(&card.status)) } }
                 p.quiet { @if !card.party.is_empty() { strong.party { (card.party) } " · " } "Created " (render_minute(&entity.began_at)) }
             }

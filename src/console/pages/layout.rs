@@ -5,6 +5,7 @@ use axum::response::{IntoResponse, Response};
 use maud::{DOCTYPE, Html, html};
 
 pub(super) use super::failure::ErrorPage;
+use super::icons::icon;
 use super::live::is_live;
 use super::locale::Locale;
 use super::navigation::{render_banner, render_navigation};
@@ -73,15 +74,15 @@ fn render_frame(title: &str, visitor: Option<&Visitor>, content: &Html) -> Html 
             }
             body {
                 a.skip href="#main" { "Skip to content" }
-                header {
-                    a.brand href="/exceptions" { (render_logo()) "Syncline" }
+                header.bar {
+                    a.brand href="/" { (render_logo()) "Syncline" }
                     @if visitor.is_some() {
-                        form action="/search" role="search" {
-                            input type="search" name="q" required placeholder="Order, invoice, customer, tracking number…"
+                        form.search action="/search" role="search" {
+                            input type="search" name="q" required placeholder="Order, invoice, customer or amount"
                                 aria-label="Search" aria-keyshortcuts="/";
-                            button.second { "Search" }
+                            button { (icon("search")) span.unseen { "Search" } }
                         }
-                        button.second.menu type="button" popovertarget="menu" { "Menu" }
+                        button.menu type="button" popovertarget="menu" { "Menu" }
                         (render_banner())
                     }
                 }

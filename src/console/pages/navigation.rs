@@ -9,6 +9,7 @@ use maud::{Html, html};
 use syncline_api::{ConnectorInfo, ConsoleStatus, KnownFault, SignInStatus};
 use syncline_base::config::Role;
 
+use super::icons::icon;
 use super::inbox::format::{format_count, format_number};
 use super::visitor::Visitor;
 use super::words::render_minute;
@@ -24,44 +25,42 @@ tokio::task_local! {
 /// Maximum number of systems that the banner names.
 const NAMED_MAX: usize = 3;
 
-/// The pages under their headings: address and name. `tests/browser.rs` visits each of them. Those without a heading are finance's; the
-/// others are folded, except for admins.
-const PAGES: &[(&str, &[(&str, &str)])] = &[
-    (
-        "",
-        &[
-            ("/exceptions", "Inbox"),
-            ("/approvals", "Approvals"),
-            ("/statements", "Bank"),
-            ("/receivables", "Receivables"),
-            ("/records", "Records"),
-            ("/close", "Month close"),
-            ("/setup", "Set-up"),
-        ],
-    ),
-    (
-        "Reports",
-        &[
-            ("/activity", "Activity"),
-            ("/evidence", "Evidence"),
-            ("/figures", "Figures"),
-            ("/processes", "Processes"),
-            ("/slo", "Objectives"),
-            ("/reconciliations", "Reconciliation"),
-        ],
-    ),
-    (
-        "Operations",
-        &[
-            ("/systems", "Systems"),
-            ("/integrations", "Integrations"),
-            ("/sync", "Sync"),
-            ("/messages", "Messages"),
-            ("/drift", "Drift"),
-            ("/deployments", "Deployments"),
-            ("/api", "API"),
-        ],
-    ),
+/// An entry of the navigation: address, name and icon.
+type Entry = (&'static str, &'static str, &'static str);
+
+/// The pages of finance. `tests/browser.rs` visits each entry.
+const PAGES: &[Entry] = &[
+    ("/", "Home", "home"),
+    ("/exceptions", "Inbox", "inbox"),
+    ("/approvals", "Approvals", "stamp"),
+    ("/statements", "Bank", "bank"),
+    ("/receivables", "Receivables", "cash"),
+    ("/records", "Records", "records"),
+    ("/close", "Month close", "close"),
+    ("/reports", "Reports", "reports"),
+    ("/systems", "Systems", "plug"),
+];
+
+/// The pages of engineers, which are folded, except for admins.
+const ENGINEERS_PAGES: &[Entry] = &[
+    ("/messages", "Messages", "mail"),
+    ("/integrations", "Integrations", "back"),
+    ("/sync", "Sync", "sync"),
+    ("/drift", "Drift", "alert"),
+    ("/deployments", "Deployments", "deploy"),
+    ("/api", "API", "flask"),
+];
+
+/// Pages that the navigation does not list, each with the entry to which it belongs.
+const PARENTS: &[(&str, &str)] = &[
+    ("/actions", "/records"),
+    ("/activity", "/reports"),
+    ("/entities", "/records"),
+    ("/evidence", "/reports"),
+    ("/import", "/statements"),
+    ("/processes", "/reports"),
+    ("/reconciliations", "/reports"),
+    ("/slo", "/reports"),
 ];
 
 /// Middleware that reads the status for a visitor's page.
@@ -87,12 +86,10 @@ pub(super) fn reuse_counts<T>(counts: BTreeMap<String, u64>, render: impl FnOnce
 
 /// Returns true if the page at `path` belongs to the page `of` in the navigation.
 fn belongs_to(path: &str, of: &str) -> bool {
-    let path = match path {
-        "/" => "/exceptions",
-        _ if path.starts_with("/entities/") || path.starts_with("/actions/") => "/records",
-        _ => path,
+    let is_below = |path: &str, of: &str| {
+        path.strip_prefix(of).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     };
-    path.strip_prefix(of).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    is_below(PARENTS.iter().find(|(page, _)| is_below(path, page)).map_or(path, |(_, parent)| parent), of)
 }
 
 /// Returns the number of things that wait on a page.
@@ -110,30 +107,27 @@ fn count_waiting(path: &str) -> u64 {
 
 /// Renders the navigation. On a small screen the button "Menu" opens it, which needs no script.
 pub(super) fn render_navigation(visitor: &Visitor) -> Html {
-    let render = |groups: &[(&str, &[(&str, &str)])]| {
+    let render = |entries: &[Entry]| {
         html! {
-            @for (heading, pages) in groups {
-                @if !heading.is_empty() { p { (heading) } }
-                @for (path, name) in *pages {
-                    @let waiting = count_waiting(path);
-                    a href=(path) aria-current=[belongs_to(&visitor.path, path).then_some("page")] {
-                        (name) @if waiting > 0 { " " span.tag { (format_number(waiting)) } }
-                    }
+            @for (path, name, picture) in entries {
+                @let waiting = count_waiting(path);
+                a href=(path) aria-current=[belongs_to(&visitor.path, path).then_some("page")] {
+                    (icon(picture)) (name) @if waiting > 0 { " " span.tag { (format_number(waiting)) } }
                 }
             }
         }
     };
-    let (first, others) = PAGES.split_at(1);
-    let is_within =
-        others.iter().flat_map(|(_, pages)| *pages).any(|(path, _)| belongs_to(&visitor.path, path));
+    let is_within = ENGINEERS_PAGES.iter().any(|(path, ..)| belongs_to(&visitor.path, path));
     html! {
         nav id="menu" popover aria-label="Pages" {
-            (render(first))
-            @if visitor.who.1.role == Role::Admin { (render(others)) }
-            @else { details open[is_within] { summary { "More" } (render(others)) } }
+            (render(PAGES))
+            details open[is_within || visitor.who.1.role == Role::Admin] {
+                summary { "For engineers" (icon("next")) }
+                (render(ENGINEERS_PAGES))
+            }
             @if visitor.is_signed_in {
-                form.out method="post" action="/logout" {
-                    a href="/account" { span { (visitor.who.0) } }
+                form.me method="post" action="/logout" {
+                    a href="/account" { span.tile { (icon("user")) } span { (visitor.who.0) small { "Your account" } } }
                     button.plain { "Sign out" }
                 }
             }
@@ -215,13 +209,14 @@ mod tests {
     #[test]
     fn a_page_belongs_to_one_in_the_navigation() {
         for (path, of) in [
-            ("/", &["/exceptions"][..]),
+            ("/", &["/"][..]),
+            ("/processes/order", &["/reports"]),
             ("/exceptions/order/A/1", &["/exceptions"]),
             ("/entities/order/A", &["/records"]),
             ("/close/records", &["/close"]),
             ("/search", &[]),
         ] {
-            let pages = PAGES.iter().flat_map(|(_, pages)| *pages).map(|(page, _)| *page);
+            let pages = PAGES.iter().chain(ENGINEERS_PAGES).map(|(page, ..)| *page);
             assert_eq!(pages.filter(|page| belongs_to(path, page)).collect::<Vec<_>>(), of);
         }
     }
