@@ -163,7 +163,10 @@ impl Process {
     /// Returns the fields by which people find its entities.
     pub fn search_fields(&self) -> SearchFields {
         let searched = self.fields.iter().filter(|(_, field)| field.search);
-        let fields = SearchFields::new(searched.map(|(name, _)| name.as_str().into()));
+        let members = self.fields.iter().flat_map(|(name, field)| {
+            field.search_by.iter().map(move |member| format!("{name}.{member}").into())
+        });
+        let fields = SearchFields::new(searched.map(|(name, _)| name.as_str().into()).chain(members));
         match &self.matching {
             Some(rules) => fields.with_derived(rules.clone()),
             None => fields,
@@ -188,6 +191,9 @@ pub struct Field {
     pub by_hand: Option<bool>,
     /// True if people find the entity by its value.
     pub search: bool,
+    /// The paths of the members by which people find the entity.
+    #[doc(hidden)]
+    pub search_by: Vec<String>,
     /// For a map, how two systems' edits of its members are merged.
     pub members: record::MemberRule,
     /// True for a list whose changes are recorded as differences.

@@ -24,6 +24,7 @@ mod wording;
 use jiff::civil::Date;
 
 pub use self::open_orders::{LedgerOrder, OrderOutlook, list_ledger_orders};
+pub use self::wording::resolve_link;
 use crate::facts::{FactTime, StatedSale, Tender, TieOutFacts};
 use crate::month::BookMonth;
 use crate::plan::{ReadingPeriod, SystemPart, TieOutPlan};

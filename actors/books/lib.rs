@@ -30,6 +30,8 @@ pub use ageing::{AgedDebts, CustomerDebt, age_receivables};
 #[doc(hidden)]
 pub use bookkeeper::{choose_customer, judge_booking};
 pub use changes::LedgerChanges;
+#[doc(hidden)]
+pub use compare::resolve_link;
 pub use compare::{BookedByHand, LedgerOrder, OrderOutlook, compare, list_ledger_orders};
 #[doc(hidden)]
 pub use consulted::ConsultedRecord;

@@ -47,6 +47,14 @@ impl ViewedEntity<'_> {
             .enforce(|| exprs.map(|expr| eval(expr).filter(|value| !is_empty(value)).unwrap_or_default()))
     }
 
+    /// Returns the day and the interface under which it counts in the close; both are null if it has no part in it.
+    #[doc(hidden)]
+    pub fn compute_origin(&self) -> [Value; 2] {
+        self.compute(
+            self.process.close.as_ref().map_or_default(|close| [close.day.as_ref(), Some(&close.interface)]),
+        )
+    }
+
     /// Returns the entities that its head and `page.related` name. Any text in the form of an id counts, whether that entity exists or not.
     pub fn list_related(&self) -> Vec<EntityId> {
         let head =

@@ -89,6 +89,7 @@ pub static FIELD: KeyTable = KeyTable {
         Key::optional("members", "how a map is [merged](../guides/master-data.md#maps): `separate` (default), `whole`, `entries`"),
         Key::optional("mask", "whether only its [last four characters](processes.md#masking) are shown"),
         Key::optional("search", "`true` if people [find the record](processes.md#search) by its value"),
+        Key::optional("search_by", "a list of its members by which people [find the record](processes.md#search), e.g. `[customer.email]`"),
         Key::optional("large", "`true` for a [long list](processes.md#long-lists)"),
         Key::optional("by_hand", "whether people [may correct it](../operating/access.md#a-second-person)"),
     ],

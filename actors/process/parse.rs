@@ -530,6 +530,7 @@ fn parse_field(item: &Item<'_>) -> Field {
         mask: None,
         by_hand: None,
         search: false,
+        search_by: Vec::new(),
         members: MemberRule::Separate,
         is_large: false,
         place: place.clone(),
@@ -547,10 +548,11 @@ fn parse_field(item: &Item<'_>) -> Field {
     let mut choice = |key| fields.optional(key).and_then(|item| item.boolean()).map(|found| found.value);
     let (mask, by_hand) = (choice("mask"), choice("by_hand"));
     let search = fields.boolean("search", false);
+    let search_by = fields.texts("search_by").into_iter().map(|member| member.value).collect();
     let is_large = fields.boolean("large", false);
     let members = MemberRule::parse(&mut fields, kind);
     fields.finish();
-    Field { ownership, merge, mask, by_hand, search, members, is_large, ..plain(kind) }
+    Field { ownership, merge, mask, by_hand, search, search_by, members, is_large, ..plain(kind) }
 }
 
 fn parse_ownership(owner: &str, fields: &mut Fields<'_>) -> Ownership {

@@ -30,6 +30,7 @@ mod json;
 mod linked;
 mod list;
 mod migration;
+mod names;
 mod operate;
 mod overview;
 pub mod patterns;
@@ -131,6 +132,8 @@ pub use json::{Page, to_raw_json};
 pub use linked::{LinkedException, OperateLinks};
 pub use list::{ColumnValue, RecordColumns, RecordList, RecordQuery};
 pub use migration::MigrationRequest;
+#[doc(hidden)]
+pub use names::{OperateNames, ProcessName, RecordName, has_hash};
 pub use operate::{Backup, Operate};
 pub use overview::{HeadInfo, RecordCopy, RecordOverview, RouteStepInfo, SystemRecord};
 pub use privacy::{

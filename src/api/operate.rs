@@ -214,6 +214,11 @@ pub trait Operate:
     fn calls(&self) -> Option<&dyn crate::OperateCalls> {
         None
     }
+    /// Returns the operations that name records for people, if there are any.
+    #[doc(hidden)]
+    fn names(&self) -> Option<&dyn crate::OperateNames> {
+        None
+    }
     /// Returns the operations for agents, if there are any.
     fn agents(&self) -> Option<&dyn crate::OperateAgents> {
         None

@@ -140,6 +140,9 @@ pub struct ConnectorDef {
     pub response_max: usize,
     /// The link to the page of a record.
     pub link: Option<RecordLink>,
+    /// The links to its orders, sales orders and invoices, by that kind. They may be relative to its address.
+    #[doc(hidden)]
+    pub links: BTreeMap<&'static str, RecordLink>,
     /// Its operations, by name.
     pub operations: BTreeMap<Arc<str>, Arc<OperationDef>>,
     /// The steps that check whether the account has all that the operations need.

@@ -355,7 +355,8 @@ impl Startup<'_> {
     ) -> Result<NodeEdges, Error> {
         let SystemDefinitions { sources, connectors, views, schemas, rights, files, protocols } = definitions;
         let (router, clock, lookup) = (&entities.router, &self.clock, &*self.lookup.0);
-        let systems = Arc::new(SystemCatalog::new(connectors.iter()));
+        let systems =
+            Arc::new(SystemCatalog::new(connectors.iter()).with_addresses(connectors.iter(), lookup));
         let ledger = syncline_outbox::CallLedger {
             store: self.journal.clone(),
             node: entities.host.node().to_string(),

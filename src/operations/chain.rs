@@ -76,8 +76,11 @@ impl OperationsService {
             let rows =
                 self.journal.search(&prefix, None, ROWS_MAX).await.map_err(|error| store_refusal(&error))?;
             is_cut |= rows.len() >= ROWS_MAX;
-            let rows =
-                rows.into_iter().filter(|row| row.entity.kind() == process && !mask.covers(&row.field));
+            let rows = rows.into_iter().filter(|row| {
+                row.entity.kind() == process
+                    && !mask.covers(&row.field)
+                    && !super::search::is_amount(&row.field)
+            });
             found.extend(rows.map(|row| row.entity));
         }
         Ok((found.into_iter().collect(), is_cut))

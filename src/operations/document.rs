@@ -10,12 +10,14 @@ use syncline_actors::record::Record;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_api::{
-    HeadInfo, HistoryLine, NearbyException, Operate as _, RecordCard, RecordDocument, Refusal, to_raw_json,
+    Agreement, Counterpart, HeadInfo, HistoryLine, NearbyException, Operate as _, RecordCard, RecordDocument,
+    Refusal, to_raw_json,
 };
 use syncline_base::codec;
 use syncline_integration::packages::{AdviceSubject, PackageAdvice};
 
 use super::counterparts::list_counterparts;
+use super::names::{WRITTEN_OFF, note_write_off};
 use super::{OperationsService, masking, paging, store_refusal};
 
 /// Maximum number of journal entries that are told of one record.
@@ -51,6 +53,10 @@ impl OperationsService {
             history.extend(self.add_member(&mut document, (&member, state), &records));
         }
         history.sort_by_key(|(at, _)| *at);
+        let is_written_off = document.chain.iter().any(|member| member.status == WRITTEN_OFF);
+        for card in document.chain.iter_mut().chain([&mut document.card]).filter(|_| is_written_off) {
+            note_write_off(&mut card.status);
+        }
         document.history = history.into_iter().rev().map(|(_, line)| line).collect();
         for process in &page.mentioned_in {
             self.add_mentions(&mut document, &process.value).await?;
@@ -116,6 +122,8 @@ impl OperationsService {
             masking::find_in_record(&mask, record, &mut found);
         }
         let hide = Redactor::new(&mask, &found);
+        let sent = records.first().and_then(|first| first.envelope.evidence.as_ref());
+        let sent = sent.and_then(|sent| Value::from_json(&sent.body.0, BYTES_MAX).ok()).unwrap_or_default();
         let records: Vec<Record> =
             records.iter().map(|record| masking::mask_record(&hide, record).into_owned()).collect();
         let state = masking::mask_state(&hide, state);
@@ -128,9 +136,15 @@ impl OperationsService {
             document.nearby.extend(list_exceptions(viewed, id, &self.deployments.advice));
         }
         let place = if is_own { 0 } else { document.counterparts.len() };
-        document
-            .counterparts
-            .splice(place..place, list_counterparts(&self.systems, viewed, &told.calls, is_own));
+        let in_shop = self.systems.describe_order(id.local_key(), &card.number, &mask.redact(&sent));
+        let in_shop = in_shop.filter(|_| viewed.process.alias.as_deref().unwrap_or(id.kind()) == "order");
+        let in_shop = in_shop.map(|record| Counterpart {
+            record,
+            agreement: Agreement::NotCompared,
+            at: state.began_at.to_string(),
+        });
+        let counterparts = list_counterparts(&self.systems, viewed, &told.calls, is_own);
+        document.counterparts.splice(place..place, in_shop.into_iter().chain(counterparts));
         document.chain.push(card);
         to_lines(viewed, told.sentences)
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::matching::list_ids;
 use syncline_actors::rights::ActionKind;
@@ -30,6 +31,9 @@ const LIST_RECEIVABLES: &str = "list_receivables";
 
 /// The process whose `ids` are those of customers in an ERP.
 const CUSTOMER: &str = "customer";
+
+/// The operation by which a buyer gets its `id` in an ERP.
+const ENSURE_CUSTOMER: &str = "ensure_customer";
 
 /// An open page asks for a balance every few seconds, which the ERP's quota would not bear.
 const BALANCE_KEPT: Duration = Duration::from_mins(1);
@@ -119,6 +123,21 @@ impl OperationsService {
                 customers: customers.into_iter().map(to_row).collect(),
             };
         Ok(aged.map(to_table).collect())
+    }
+
+    /// Returns the ids that a customer has in other systems. A buyer has one, in the ERP that it has asked for it.
+    fn list_erp_ids(&self, id: &EntityId, state: &State) -> Vec<(String, String)> {
+        if id.kind() == CUSTOMER {
+            return list_ids(&state.fields).map(|(system, id)| (system.to_owned(), id)).collect();
+        }
+        let effects =
+            self.view_entity(id, state).into_iter().flat_map(|viewed| viewed.process.effects.values());
+        let asked = effects.filter(|effect| &*effect.operation == ENSURE_CUSTOMER);
+        asked
+            .filter_map(|effect| {
+                Some((effect.connector.to_string(), state.field("id")?.as_text()?.to_owned()))
+            })
+            .collect()
     }
 
     fn find_fetching<'s>(&self, source: &'s SourceDef) -> Option<&'s str> {
@@ -303,7 +322,8 @@ impl OperateFinance for OperationsService {
 
     async fn read_balance(&self, customer: &EntityId) -> Result<Vec<AgeingTable>, Refusal> {
         let (state, now) = (self.load_state(customer).await?, self.clock.now());
-        if self.viewer.is_some() || customer.kind() != CUSTOMER {
+        let ids = self.list_erp_ids(customer, &state);
+        if self.viewer.is_some() || ids.is_empty() {
             return Ok(Vec::new());
         }
         {
@@ -316,9 +336,8 @@ impl OperateFinance for OperationsService {
         let read = async {
             let mut tables = Vec::new();
             for connector in self.dispatcher.list_offering(LIST_RECEIVABLES) {
-                if let Some((_, id)) = list_ids(&state.fields).find(|(system, _)| **system == *connector.name)
-                {
-                    let aged = self.age_invoices((&connector.name, &connector.title), Some(&id)).await?;
+                if let Some((_, id)) = ids.iter().find(|(system, _)| **system == *connector.name) {
+                    let aged = self.age_invoices((&connector.name, &connector.title), Some(id)).await?;
                     let nothing =
                         AgeingTable { system: connector.title.to_string(), ..AgeingTable::default() };
                     tables.extend(if aged.is_empty() { vec![nothing] } else { aged });

@@ -81,6 +81,7 @@ mod interventions;
 mod linked;
 mod list;
 pub(crate) mod masking;
+mod names;
 mod overview;
 mod paging;
 mod pause;
@@ -275,7 +276,7 @@ impl api::Operate for OperationsService {
     }
 
     async fn list(&self, query: &api::RecordQuery) -> Result<api::RecordList, Refusal> {
-        self.list_records(query).await
+        self.list_records(query, true).await
     }
 
     async fn search(&self, text: &str, limit: usize) -> Result<api::SearchResults, Refusal> {
@@ -630,6 +631,10 @@ impl api::Operate for OperationsService {
     }
 
     fn calls(&self) -> Option<&dyn api::OperateCalls> {
+        Some(self)
+    }
+
+    fn names(&self) -> Option<&dyn api::OperateNames> {
         Some(self)
     }
 

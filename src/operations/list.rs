@@ -126,8 +126,12 @@ impl RecordListScan<'_> {
 }
 
 impl OperationsService {
-    /// Returns the records that match `query`.
-    pub(super) async fn list_records(&self, query: &RecordQuery) -> Result<RecordList, Refusal> {
+    /// Returns the records that match `query`. Unless `with_helpers`, a helper process counts only if the query names it.
+    pub(super) async fn list_records(
+        &self,
+        query: &RecordQuery,
+        with_helpers: bool,
+    ) -> Result<RecordList, Refusal> {
         let catalog = self.host().catalog();
         if let Some(process) = &query.process {
             query_checks::check_process(process, catalog)?;
@@ -138,6 +142,9 @@ impl OperationsService {
             .map(|process| &*process.name)
             .filter(is_listed)
             .filter_map(|name| catalog.newest(name))
+            .filter(|process| {
+                with_helpers || query.process.as_deref() == Some(&process.name) || !self.is_helper(process)
+            })
             .collect();
         let processes: BTreeMap<_, _> =
             listed.iter().map(|process| (process.name.to_string(), process.title.clone())).collect();

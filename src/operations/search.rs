@@ -8,6 +8,7 @@ use futures::stream::FuturesOrdered;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::mask::{Mask, MaskedValues, Redactor};
+use syncline_actors::money::find_decimals;
 use syncline_actors::search::SearchQuery;
 use syncline_actors::value::Value;
 use syncline_api::{FoundRecord, Refusal, SearchResults};
@@ -36,18 +37,79 @@ struct SearchCandidate {
 }
 
 impl OperationsService {
-    /// Returns up to `limit` records: first those with exactly this id or number, then those with words that begin like it.
+    /// Returns up to `limit` records: first those with exactly this id or number, then those with words that begin like it. The text may
+    /// begin with the kind of record, as in "order 1042", or be an amount in any usual spelling.
     pub(super) async fn find_records(&self, text: &str, limit: usize) -> Result<SearchResults, Refusal> {
         let text = text.trim();
         if text.is_empty() {
             return Err(Refusal::Malformed("the search is empty; write a number or a name".to_owned()));
         }
-        let (query, mask) = (SearchQuery::parse(text), self.mask());
         // Read first, because an index that becomes complete during the search may have been searched too early.
         let incomplete = self.indexer.list_incomplete();
-        let mut candidates = self.find_exact(text, limit).await?;
+        let mut items = Vec::new();
+        if let Some((kinds, rest)) = self.split_kind(text) {
+            items = self.find_among(&kinds, rest, limit).await?;
+        }
+        for found in self.find_among(&[], text, limit).await? {
+            if items.iter().all(|known| known.id != found.id) {
+                items.push(found);
+            }
+        }
+        let more = items.len() > limit;
+        items.truncate(limit);
+        Ok(SearchResults { items, more, incomplete })
+    }
+
+    /// Returns the processes that the first words of a text name, and the rest of it.
+    fn split_kind<'t>(&self, text: &'t str) -> Option<(Vec<String>, &'t str)> {
+        let catalog = self.host().catalog();
+        text.rmatch_indices(' ').find_map(|(at, _)| {
+            let noun = &text[..at];
+            let noun = if noun.eq_ignore_ascii_case("transfer") { "payment" } else { noun };
+            let named = catalog.iter().filter(|process| {
+                let names = [Some(&*process.name), process.alias.as_deref(), Some(&*process.title)];
+                names.into_iter().flatten().any(|name| name.eq_ignore_ascii_case(noun))
+            });
+            let kinds: Vec<String> = named.map(|process| process.name.to_string()).collect();
+            (!kinds.is_empty()).then(|| (kinds, text[at..].trim_start_matches([' ', '#'])))
+        })
+    }
+
+    /// Returns the records of these processes, or without any of all: more than `limit` if there are more.
+    async fn find_among(
+        &self,
+        kinds: &[String],
+        text: &str,
+        limit: usize,
+    ) -> Result<Vec<FoundRecord>, Refusal> {
+        let is_wanted = |id: &EntityId| kinds.is_empty() || kinds.iter().any(|kind| kind == id.kind());
+        let mut exact = self.find_exact(text, limit).await?;
+        exact.retain(|candidate| is_wanted(&candidate.id));
+        let mut items = self
+            .find_by_words(exact, text, limit, &|row| is_wanted(&row.entity) && !is_amount(&row.field))
+            .await?;
+        for amount in list_amounts(text) {
+            let words = amount.replace('.', " ");
+            let takes = |row: &IndexRow| is_wanted(&row.entity) && is_amount(&row.field) && row.text == words;
+            let mut found = self.find_by_words(Vec::new(), &amount, limit, &takes).await?;
+            found.retain(|one| items.iter().all(|known| known.id != one.id));
+            items.extend(found);
+        }
+        Ok(items)
+    }
+
+    /// Shows `candidates`, and after them the records of those rows of the index that `text` finds and `takes` lets through.
+    async fn find_by_words(
+        &self,
+        mut candidates: Vec<SearchCandidate>,
+        text: &str,
+        limit: usize,
+        takes: &(dyn Fn(&IndexRow) -> bool + Sync),
+    ) -> Result<Vec<FoundRecord>, Refusal> {
+        let (query, mask) = (SearchQuery::parse(text), self.mask());
         if let Some(query) = &query {
-            self.find_in_index(query, &mask, limit, &mut candidates).await?;
+            let is_shown = |row: &IndexRow| takes(row) && !mask.covers(&row.field);
+            self.find_in_index(query, &is_shown, limit, &mut candidates).await?;
         }
         let mut items = Vec::new();
         for part in candidates.chunks(READS) {
@@ -62,9 +124,7 @@ impl OperationsService {
                 break;
             }
         }
-        let more = items.len() > limit;
-        items.truncate(limit);
-        Ok(SearchResults { items, more, incomplete })
+        Ok(items)
     }
 
     /// Returns up to `limit` ids of the records with exactly this id or number, in the order of the ids.
@@ -99,7 +159,7 @@ impl OperationsService {
     async fn find_in_index(
         &self,
         query: &SearchQuery,
-        mask: &Mask,
+        takes: &(dyn Fn(&IndexRow) -> bool + Sync),
         limit: usize,
         found: &mut Vec<SearchCandidate>,
     ) -> Result<(), Refusal> {
@@ -113,7 +173,7 @@ impl OperationsService {
                 read += rows.len();
                 after = rows.last().filter(|_| rows.len() == PAGE).cloned();
                 for row in rows {
-                    let is_shown = query.matches(&row.text) && !mask.covers(&row.field);
+                    let is_shown = query.matches(&row.text) && takes(&row);
                     if is_shown && known.insert(row.entity.clone()) && self.sees(&row.entity).await? {
                         found.push(SearchCandidate {
                             id: row.entity,
@@ -181,4 +241,48 @@ fn show_value(hide: &Redactor<'_>, field: &str, value: &Value) -> String {
     let shown = hide.redact_value_at(field, value);
     let text = shown.as_list().map_or_else(|| shown.to_plain_text(), texts);
     text.chars().take(VALUE_MAX).collect()
+}
+
+/// Returns true if a field of the index is the amount of some money.
+pub(super) fn is_amount(field: &str) -> bool {
+    field.strip_suffix("amount").is_some_and(|money| money.ends_with('.'))
+}
+
+/// Returns the amounts that a text such as `€1.190,00` can mean, as the index has them: with the two, three or no decimals of a currency.
+fn list_amounts(text: &str) -> Vec<String> {
+    let is_currency = |word: &&str| find_decimals(&word.to_ascii_uppercase()).is_some();
+    let number: String = text.split_whitespace().filter(|word| !is_currency(word)).collect();
+    let number = number.trim_matches(['€', '$', '£', '-', '−']);
+    if !number.starts_with(|c: char| c.is_ascii_digit())
+        || !number.chars().all(|c| c.is_ascii_digit() || ".,'’".contains(c))
+    {
+        return Vec::new();
+    }
+    let digits = |part: &str| part.replace(|c: char| !c.is_ascii_digit(), "");
+    let whole = digits(number);
+    match number.rsplit_once(['.', ',']) {
+        Some((before, decimals)) if decimals.len() < 3 => vec![format!("{}.{decimals:0<2}", digits(before))],
+        Some((before, decimals)) => {
+            vec![format!("{whole}.00"), whole, format!("{}.{decimals}", digits(before))]
+        }
+        None => vec![format!("{whole}.00"), whole],
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_amount_is_read_in_every_usual_spelling() {
+        for text in
+            ["1190.50", "1190,5", "€1,190.50", "1.190,50 €", "1 190,50", "eur 1’190.50", "-1190.50 EUR"]
+        {
+            assert_eq!(list_amounts(text), ["1190.50"], "{text}");
+        }
+        assert_eq!(list_amounts("1,190"), ["1190.00", "1190", "1.190"]);
+        for text in ["INV-1190", "Acme 7", "€", "2026-11-23"] {
+            assert_eq!(list_amounts(text), [""; 0], "{text}");
+        }
+    }
 }

@@ -9,7 +9,9 @@ use syncline_actors::process::{EffectDef, Process};
 use syncline_actors::subscription::IDS;
 use syncline_actors::value::Value;
 use syncline_api::{ConnectorInfo, SystemRecord, SystemStatus};
+use syncline_books::resolve_link;
 use syncline_connector::contract::{ConnectorDef, RecordLink};
+use syncline_connector::find_address;
 
 use super::OperationsService;
 
@@ -30,6 +32,22 @@ pub struct SystemCatalog(BTreeMap<Arc<str>, KnownSystem>);
 struct KnownSystem {
     title: Arc<str>,
     link: Option<RecordLink>,
+    links: BTreeMap<&'static str, RecordLink>,
+    /// The address to which `links` are relative; empty if it is unknown.
+    address: String,
+}
+
+impl KnownSystem {
+    /// Returns the address of a document of this kind. `find` gives the parts of its link.
+    fn find_link(&self, kind: &str, find: impl Fn(&str) -> Option<String>) -> Option<String> {
+        // The path of the system's address is put in afterwards, so that it is not encoded.
+        let link = self
+            .links
+            .get(kind)?
+            .fill(|name| if name == "path" { Some("{path}".to_owned()) } else { find(name) })?;
+        Some(resolve_link(&self.address, &link.replacen("%7Bpath%7D", "{path}", 1)))
+            .filter(|link| !link.is_empty())
+    }
 }
 
 /// A call that succeeded.
@@ -61,10 +79,51 @@ impl OperationsService {
 impl SystemCatalog {
     pub fn new<'c>(connectors: impl IntoIterator<Item = &'c ConnectorDef>) -> Self {
         let known = |connector: &ConnectorDef| {
-            let system = KnownSystem { title: connector.title.clone(), link: connector.link.clone() };
+            let system = KnownSystem {
+                title: connector.title.clone(),
+                link: connector.link.clone(),
+                links: connector.links.clone(),
+                address: String::new(),
+            };
             (connector.name.clone(), system)
         };
         Self(connectors.into_iter().map(known).collect())
+    }
+
+    /// Adds the addresses of the systems, to which their links may be relative.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_addresses<'c>(
+        mut self,
+        connectors: impl IntoIterator<Item = &'c ConnectorDef>,
+        lookup: &dyn Fn(&str) -> Option<String>,
+    ) -> Self {
+        for connector in connectors.into_iter().filter(|connector| !connector.links.is_empty()) {
+            if let Some(system) = self.0.get_mut(&connector.name) {
+                system.address = find_address(connector, lookup).unwrap_or_default();
+            }
+        }
+        self
+    }
+
+    /// Describes an order in the shop whose name begins its `key`, if that shop has a link for it. `sent` is the shop's own message.
+    pub(super) fn describe_order(&self, key: &str, number: &str, sent: &Value) -> Option<SystemRecord> {
+        let is_shop = |name: &str| key.strip_prefix(name).is_some_and(|rest| rest.starts_with('-'));
+        let (_, shop) = self.0.iter().filter(|(name, _)| is_shop(name)).max_by_key(|(name, _)| name.len())?;
+        let find = |name: &str| match name {
+            "number" => Some(number.to_owned()),
+            _ => sent
+                .path(name)
+                .filter(|part| part.as_text().is_some() || part.is_number())
+                .map(Value::to_plain_text),
+        };
+        Some(SystemRecord {
+            link: Some(shop.find_link("order", find)?),
+            system: shop.title.to_string(),
+            record: "order".to_owned(),
+            number: number.to_owned(),
+            ..SystemRecord::default()
+        })
     }
 
     /// Returns the counterparts of an entity whose `state` is already masked. A later call about the same record replaces an earlier one.
@@ -125,7 +184,12 @@ impl SystemCatalog {
             number,
             value,
             status: if *is_undone { Some("undone".to_owned()) } else { given("status") },
-            link: system.link.as_ref().and_then(|link| link.fill(given)),
+            link: match &*def.operation {
+                _ if system.links.is_empty() => system.link.as_ref().and_then(|link| link.fill(given)),
+                "book_order" => system.find_link("sales_order", given),
+                "issue_invoice" | "read_invoice" => system.find_link("invoice", given),
+                _ => None,
+            },
         })
     }
 

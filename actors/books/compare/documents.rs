@@ -203,7 +203,7 @@ impl<'f> SaleDocuments<'f> {
                     "Restore it in the shop, or credit its invoice on the invoice's page."
                 }
                 Some(_) => "The order was cancelled.",
-                None => "The order is not due for its invoice yet; `invoiced_when` says when it is.",
+                None => "The order is not due for its invoice yet, by the company's rule (`invoiced_when`).",
             });
             return vec![group];
         };

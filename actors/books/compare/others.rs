@@ -13,7 +13,7 @@ use crate::facts::{AccountKind, EntryKind};
 use crate::plan::TieOutSystem;
 use crate::report::{FindingCause, FindingSubject};
 
-const HINT: &str = "If it is for an order, say in `order_numbers` where its number stands; otherwise declare it as `other_business`.";
+const HINT: &str = "If such documents are usual, an engineer can add a rule that finds their order (`order_numbers`) or sets them apart (`other_business`).";
 
 const UNLISTED: &str = "Syncline has booked it for an order that the shop does not list. If that was deleted, credit the invoice on its page.";
 
@@ -33,7 +33,7 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         group.book_money(RowKind::Receivables, item.day, &item.open);
         let why = || {
             format!(
-                "They are open since before {}, and their orders were not compared. A larger `look_back` reads them.",
+                "They are open since before {}, and their orders were not compared. An engineer can have more months read (`look_back`).",
                 period.from
             )
         };

@@ -84,8 +84,8 @@ pub(super) fn name_sources(inputs: MonthInputs<'_>, kind: &RowKind) -> String {
     titles.join(", ")
 }
 
-/// Returns the address of a record. Only web addresses are kept, and no credentials.
-fn resolve_link(address: &str, link: &str) -> String {
+/// Returns the address of a record in the system at `address`; empty if there is none. Only web addresses are kept, and no credentials.
+pub fn resolve_link(address: &str, link: &str) -> String {
     let is_web = |text: &str| text.starts_with("https://") || text.starts_with("http://");
     if is_web(link) {
         return link.to_owned();
@@ -269,10 +269,28 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
     }
 }
 
-fn name_documents(documents: &[FindingDocument], is_booked: bool) -> String {
+/// Names a document by its number. A line of a statement has none that people know, so it is called by amount, payer and day.
+fn name_document(inputs: MonthInputs<'_>, group: &RecordGroup, document: &FindingDocument) -> String {
+    let line = group.records.iter().find_map(|key| match key {
+        RecordKey::Bank(place) if document.system == STATEMENTS => {
+            Some(&inputs.facts.bank_lines[*place]).filter(|line| *line.id == *document.id)
+        }
+        _ => None,
+    });
+    let Some(line) = line else { return format!("{} {}", document.kind, document.number) };
+    let direction = if line.amount.amount.is_sign_negative() { "to" } else { "from" };
+    let party = if line.payer.is_empty() { String::new() } else { format!(" {direction} {}", line.payer) };
+    format!("the transfer of {} {}{party} on {}", document.amount, document.currency, document.day)
+}
+
+fn name_documents(
+    (inputs, group): (MonthInputs<'_>, &RecordGroup),
+    documents: &[FindingDocument],
+    is_booked: bool,
+) -> String {
     let all: Vec<_> = documents.iter().filter(|one| one.is_booked == is_booked).collect();
     let mut names: Vec<String> =
-        all.iter().take(NAMED_MAX).map(|one| format!("{} {}", one.kind, one.number)).collect();
+        all.iter().take(NAMED_MAX).map(|one| name_document(inputs, group, one)).collect();
     names.dedup();
     names.extend((all.len() > NAMED_MAX).then(|| format!("{} more", all.len() - NAMED_MAX)));
     match names.split_last() {
@@ -312,7 +330,8 @@ pub(super) fn summarize(
     cause: FindingCause,
     documents: &[FindingDocument],
 ) -> String {
-    let (mut stated, booked) = (name_documents(documents, false), name_documents(documents, true));
+    let (mut stated, booked) =
+        (name_documents((inputs, group), documents, false), name_documents((inputs, group), documents, true));
     let name_order = |sale: usize| format!("order {}", inputs.facts.sales[sale].origin.number);
     if let (Some(sale), Some(RecordKey::Provider(_) | RecordKey::Bank(_))) =
         (group.stated_sale, group.records.first())

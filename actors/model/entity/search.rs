@@ -2,7 +2,8 @@
 //!
 //! A text is stored as its words in lower case, once for each word with which a search may begin: "Acme Tools Berlin" as `acme tools
 //! berlin`, `tools berlin acme` and `berlin acme tools`. So one look-up by prefix finds it by any of its words. Letters and digits are
-//! separate words: `INV-70065`, `INV 70065` and `inv70065` are the same.
+//! separate words: `INV-70065`, `INV 70065` and `inv70065` are the same. An amount, and a member such as an email address, is stored once,
+//! and found only from its beginning.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,6 +11,7 @@ use std::sync::Arc;
 use crate::decision::Change;
 use crate::entity::{State, apply};
 use crate::id::EntityId;
+use crate::money::MoneyAmount;
 use crate::ownership::root;
 use crate::record::Record;
 use crate::value::Value;
@@ -102,8 +104,20 @@ impl SearchFields {
         let mut found = BTreeSet::new();
         add_text(entity.key(), "", &mut found);
         for field in &self.0 {
-            if let Some(value) = fields.get(field) {
-                add_value(value, field, &mut found);
+            let Some(value) = fields.path(field) else { continue };
+            match MoneyAmount::from_value(value) {
+                Some(money) => {
+                    let text = money.to_string();
+                    add_whole(
+                        text.trim_end_matches(money.currency()),
+                        &format!("{field}.amount"),
+                        &mut found,
+                    );
+                }
+                None if field.contains('.') => {
+                    add_whole(value.as_text().unwrap_or_default(), field, &mut found)
+                }
+                None => add_value(value, field, &mut found),
             }
         }
         found.into_iter().collect()
@@ -113,7 +127,7 @@ impl SearchFields {
         match change {
             Change::Assigned { field, .. }
             | Change::Spliced { field, .. }
-            | Change::Written { field, .. } => self.0.contains(root(field)),
+            | Change::Written { field, .. } => self.0.iter().any(|own| root(own) == root(field)),
             Change::Began { .. } | Change::Migrated { .. } => true,
             _ => false,
         }
@@ -159,6 +173,13 @@ fn add_value(value: &Value, field: &str, found: &mut BTreeSet<IndexEntry>) {
             entries.iter().take(ENTRIES_MAX).for_each(|(name, value)| add(value, &format!("{field}.{name}")));
         }
         value => add(value, field),
+    }
+}
+
+fn add_whole(text: &str, field: &str, found: &mut BTreeSet<IndexEntry>) {
+    let words = split_words(text);
+    if !words.is_empty() && found.len() < ENTRIES_MAX {
+        found.insert(IndexEntry { text: words.join(" "), field: field.to_owned() });
     }
 }
 
@@ -262,6 +283,17 @@ mod tests {
         let found = fields.list_entries(&id(), &ids);
         let found: Vec<_> = found.iter().map(|entry| (&*entry.text, &*entry.field)).collect();
         assert_eq!(found, [("0007 so", ""), ("4711", "ids.erp"), ("acc", "ids.crm"), ("so 0007", "")]);
+    }
+
+    #[test]
+    fn an_amount_and_a_member_have_one_entry_each() {
+        let fields = SearchFields::new(["total".into(), "sale.email".into()]);
+        let total = MoneyAmount::parse("1190 EUR").expect("it is money").into();
+        let sale = Value::map([("email", Value::from("Ada@example.com")), ("note", Value::from("hidden"))]);
+        let found = fields.list_entries(&id(), &Value::map([("total", total), ("sale", sale)]));
+        let found = found.iter().filter(|entry| !entry.field.is_empty());
+        let found: Vec<_> = found.map(|entry| (&*entry.text, &*entry.field)).collect();
+        assert_eq!(found, [("1190 00", "total.amount"), ("ada example com", "sale.email")]);
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Checks the fields by which people find entities.
 
+use syncline_model::definitions::DataType;
+
 use super::ProcessChecker;
 use crate::process::FieldKind;
 
@@ -7,6 +9,24 @@ impl ProcessChecker<'_> {
     /// Reports `search: true` on fields that the index cannot or must not hold.
     pub(super) fn check_search(&mut self) {
         let process = self.process;
+        for (name, field) in &process.fields {
+            for member in &field.search_by {
+                let (whole, parts) = (format!("{name}.{member}"), member.split('.').collect::<Vec<_>>());
+                let is_text = match &field.declared {
+                    Some(kind) => matches!(kind.find_part(&parts), Ok(DataType::Text | DataType::Any)),
+                    None => matches!(field.kind, FieldKind::Map | FieldKind::Any),
+                };
+                let message = if process.mask.covers(&whole) {
+                    format!("`{whole}` is masked, so nobody may find a record by it")
+                } else if is_text {
+                    continue;
+                } else {
+                    format!("`{name}` has no text at `{member}`")
+                };
+                let path = format!("fields.{name}.search_by");
+                self.error(&field.place, path, message, "correct it, or take it off the list");
+            }
+        }
         for (name, field) in process.fields.iter().filter(|(_, field)| field.search) {
             let path = format!("fields.{name}.search");
             if process.mask.covers(name) {
@@ -50,6 +70,12 @@ states:
                 "active: {type: bool, search: true}",
                 "fields.active.search: `active` is yes or no",
             ),
+            (
+                "active: bool",
+                "active: bool, to: {type: {email: text}, search_by: [mail]}",
+                "`to` has no text at `mail`",
+            ),
+            ("active: bool", "active: bool, to: {type: map, search_by: [iban]}", "`to.iban` is masked"),
             ("search: true", "search: yes please", "fields.name.search"),
         ] {
             let found = problems(&PROCESS.replacen(from, to, 1));

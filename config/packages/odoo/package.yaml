@@ -89,6 +89,8 @@ hooks:
 
 changes:
   - version: 3
+    note: An order's page links to its sales order and its invoice, and no longer to the contacts with their ids.
+  - version: 3
     note: "`connectors check` compares our fields with Odoo's models, and plans the orders of new customers."
   - version: 3
     note: It declares the system's answers, so `lint` finds misspelt members.

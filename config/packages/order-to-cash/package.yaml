@@ -163,6 +163,8 @@ hooks:
 
 changes:
   - version: 3
+    note: Orders are found by their total and their email address, and payments by their amount. An invoice shows its date, and an order its buyer.
+  - version: 3
     note: Its types list the words for steps, topics and kinds, so `lint` finds misspelt ones.
   - version: 3
     note: Settlement files of Mollie, Adyen and PayPal give payouts and fees. A provider's payment methods can share its row of the ERP's table.

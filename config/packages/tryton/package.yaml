@@ -89,6 +89,8 @@ hooks:
 
 changes:
   - version: 3
+    note: An order's page links to its sales order and its invoice.
+  - version: 3
     note: "`connectors check` compares our fields with Tryton's models, and plans the orders of new customers."
   - version: 3
     note: It declares the system's answers, so `lint` finds misspelt members.

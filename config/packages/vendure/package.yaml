@@ -80,6 +80,8 @@ hooks:
 
 changes:
   - version: 3
+    note: An order's page links to the order in the shop.
+  - version: 3
     note: "`connectors check` compares our queries and mutations with the shop's schema."
   - version: 3
     note: It declares the system's answers, so `lint` finds misspelt members.

@@ -78,6 +78,8 @@ hooks:
 
 changes:
   - version: 3
+    note: An order's page links to the order in the shop.
+  - version: 3
     note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 3
     note: Hooks read and write the extra fields of customers and items.

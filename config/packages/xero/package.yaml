@@ -54,6 +54,8 @@ hooks:
 
 changes:
   - version: 3
+    note: An order's page links to its invoice, and no longer to a contact with that id.
+  - version: 3
     note: It declares the system's answers, so `lint` finds misspelt members.
   - version: 3
     note: Hooks read and write the extra fields of customers and items.

@@ -63,6 +63,11 @@ pub static CONNECTOR: KeyTable = KeyTable {
         Key::optional("may_change", "members of its answers whose [changes](../guides/vendor-changes.md#turning-it-off) hold nothing, e.g. `[fax, address.city]`, or `all`"),
         Key::optional("response_max", "bytes of an answer that are read; 1 MiB by default"),
         Key::optional("link", "the address at which people see a document, e.g. `https://erp.example/orders/{id}` ([links](connectors.md#links))"),
+        Key::optional("links", "such addresses by the kind of document, which may be relative to `base_url`").members(&[
+            Key::optional("order", "in a shop"),
+            Key::optional("sales_order", "in an ERP"),
+            Key::optional("invoice", "in an ERP"),
+        ]),
         Key::optional("format", "the [format](#format) of all its operations").or_type("string").table(&FORMAT),
         Key::optional("answer", "the [format](#format) of all its operations").or_type("string").table(&FORMAT),
         Key::optional("operations", "[what can be called](#operations); a broker that is only read needs none; `{}` for a [schema registry](formats.md#schema-registry)").by_name().table(&OPERATION),

@@ -1,6 +1,8 @@
 //! Links into a system: where people see a record there.
 
-use syncline_model::document::Item;
+use std::collections::BTreeMap;
+
+use syncline_model::document::{Fields, Item};
 
 use crate::http::encode::encode;
 
@@ -27,10 +29,15 @@ impl RecordLink {
             Some(host) if host.contains(['{', '}', '@', ' ']) => return Err("its host is not fixed"),
             Some(_) => {}
         }
+        Self::parse_parts(text)
+    }
+
+    fn parse_parts(text: &str) -> Result<Self, &'static str> {
         let (mut parts, mut rest) = (Vec::new(), text);
         while let Some((before, after)) = rest.split_once('{') {
             let (name, after) = after.split_once('}').ok_or("a brace is not closed")?;
-            let is_name = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+            let is_name =
+                !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "_.".contains(c));
             if !is_name {
                 return Err("there is something else than a name in braces");
             }
@@ -45,8 +52,24 @@ impl RecordLink {
     }
 
     pub(super) fn read(item: &Item<'_>) -> Option<Self> {
+        Self::read_with(item, Self::parse)
+    }
+
+    /// Reads `links`, whose addresses may be relative to the connector's own.
+    pub(super) fn read_by_kind(mut fields: Fields<'_>) -> BTreeMap<&'static str, Self> {
+        let parse = |text: &str| match text.split_once(':') {
+            Some((scheme, _)) if !scheme.contains(['/', '?', '#']) => Self::parse(text),
+            _ => Self::parse_parts(text),
+        };
+        let read = |kind| Some((kind, Self::read_with(&fields.optional(kind)?, parse)?));
+        let links = ["order", "sales_order", "invoice"].into_iter().filter_map(read).collect();
+        fields.finish();
+        links
+    }
+
+    fn read_with(item: &Item<'_>, parse: impl Fn(&str) -> Result<Self, &'static str>) -> Option<Self> {
         let text = item.text()?.value;
-        let link = Self::parse(&text);
+        let link = parse(&text);
         if let Err(why) = &link {
             item.refuse(
                 format!("`{text}` leads to no record: {why}"),

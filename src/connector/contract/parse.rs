@@ -116,6 +116,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
     let response_max =
         fields.optional("response_max").and_then(|item| item.number_within(1_usize..=64 << 20));
     let link = fields.optional("link").and_then(|item| RecordLink::read(&item));
+    let links = fields.optional_map("links").map_or_default(RecordLink::read_by_kind);
     // The node reads this file, and checks the statements against it.
     fields.optional_text("schema");
     types::pass_over_objects(&mut fields);
@@ -170,6 +171,7 @@ pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorD
         allow_private: switches.allow_private,
         response_max: response_max.map_or(RESPONSE_MAX_DEFAULT, |found| found.value),
         link,
+        links,
         operations,
         checks: Arc::new(checks),
         subscribes,

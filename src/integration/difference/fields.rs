@@ -35,6 +35,7 @@ pub(super) fn list_field_changes(old: &Process, new: &Process) -> Vec<String> {
         for (what, was, is) in [
             ("masked", old.mask.covers(name), new.mask.covers(name)),
             ("searchable", was.search, is.search),
+            ("searchable by its members", !was.search_by.is_empty(), !is.search_by.is_empty()),
             ("owned by a system", was.ownership.is_some(), is.ownership.is_some()),
             ("closed to changes by hand", was.by_hand == Some(false), is.by_hand == Some(false)),
         ] {

@@ -182,8 +182,14 @@ fn is_view_name(name: &str) -> bool {
 
 fn parse_find_by(item: Option<&Item<'_>>, process: &Process, catalog: &Catalog) -> Option<BTreeSet<String>> {
     let (fields, mask) = (process.search_fields(), catalog.mask());
-    let known: Vec<&str> = fields.names().filter(|name| !mask.covers(name)).chain([KEY]).collect();
-    let Some(item) = item else { return Some(known.into_iter().map(str::to_owned).collect()) };
+    let known = fields.names().filter(|name| !mask.covers(name) && process.fields.contains_key(*name));
+    let known: Vec<&str> = known.chain([KEY]).collect();
+    // An amount is easy to guess, so it opens no record to the callers of a view.
+    let is_money =
+        |name: &&str| process.fields.get(*name).is_some_and(|field| field.declared == Some(DataType::Money));
+    let Some(item) = item else {
+        return Some(known.into_iter().filter(|name| !is_money(name)).map(str::to_owned).collect());
+    };
     let names: Vec<_> = item.list()?.iter().map(Item::text).collect::<Option<_>>()?;
     if names.is_empty() {
         item.refuse("nobody could find anything", format!("name some of: {}", known.join(", ")));

@@ -195,6 +195,12 @@ impl PackageAdvice {
         words.collect()
     }
 
+    /// Returns true if a process comes from a package that the user does not write.
+    #[doc(hidden)]
+    pub fn is_packaged(&self, process: &str) -> bool {
+        self.find_part("processes", process).is_some_and(|part| !part.is_own)
+    }
+
     fn find_part(&self, folder: &'static str, name: &str) -> Option<&PackagedPart> {
         self.parts.get(&(folder, name.to_owned()))
     }

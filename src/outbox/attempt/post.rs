@@ -74,6 +74,7 @@ pub(crate) fn contract() -> ConnectorDef {
         allow_private: false,
         response_max: RESPONSE_MAX_DEFAULT,
         link: None,
+        links: std::collections::BTreeMap::new(),
         operations: std::collections::BTreeMap::new(),
         checks: Arc::default(),
         subscribes: std::collections::BTreeMap::new(),

@@ -282,7 +282,10 @@ fn a_transfer_on_another_invoice_than_it_names_is_found() {
     let by_order =
         Company { statement: Vec::new(), ..company }.receive("B1", DAY, 11_900, "Order #7, thanks");
     let found = &by_order.tie_out("2026-11").findings[0];
-    assert_eq!(found.summary, "Entry P-1 pays order 8, but its money is transfer B1 for order 7.");
+    assert_eq!(
+        found.summary,
+        "Entry P-1 pays order 8, but its money is the transfer of 119.00 EUR on 2026-11-10 for order 7."
+    );
     assert_eq!(found.documents[0].text, "Order #7, thanks");
 }
 

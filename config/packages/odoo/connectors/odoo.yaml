@@ -19,6 +19,7 @@ base_url: {ref: "env:ODOO_URL"}
 auth: {scheme: bearer, token: {ref: "env:ODOO_KEY"}, headers: {X-Odoo-Database: {ref: "env:ODOO_DATABASE"}}}
 limits: {concurrency: 1, rate: 60/m, burst: 5}        # Odoo Online wants one call a second, and none at the same time
 timeout: 150s                                         # Odoo's workers end a request after 120 s
+links: {sales_order: "/odoo/sale.order/{id}", invoice: "/odoo/account.move/{id}"}
 retry: {base: 1s, cap: 10m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true

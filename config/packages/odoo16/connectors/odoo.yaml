@@ -24,6 +24,7 @@ auth:
     params.args.2: {ref: "env:ODOO_KEY"}
 limits: {concurrency: 1, rate: 60/m, burst: 5}        # Odoo Online wants one call a second, and none at the same time
 timeout: 150s                                         # Odoo's workers end a request after 120 s
+links: {sales_order: "/web#model=sale.order&id={id}", invoice: "/web#model=account.move&id={id}"}
 retry: {base: 1s, cap: 10m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true

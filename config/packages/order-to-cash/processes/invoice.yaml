@@ -106,6 +106,7 @@ head:
   Recovered: "has(invoice.recovered) ? gross(invoice.recovered) : null"
   Open: invoice.open
   Owed to the customer: "rules.owed_to_customer > 0 ? rules.owed_to_customer : null"
+  Date: invoice.issued_on
   Due: invoice.erp.due
   Order: invoice.order
   Payments: invoice.payments.map(one, one.payment)

@@ -12,9 +12,9 @@ amount: {field: total}
 fields:
   number: {type: text, search: true}
   customer: {type: text, search: true}
-  total: money
+  total: {type: money, search: true}
   report: order_report
-  sale: order
+  sale: {type: order, search_by: [customer.email]}
   digest: text
   edition: text
   checked: bool
@@ -109,6 +109,7 @@ page:
   details:
     Ordered: order.sale.date
     Email: order.sale.customer.email
+    Buyer: "has(order.customer_id) ? 'debtor/' + debtor_key(shop_of(entity.key), order.sale.customer) : null"
     Items: "order.sale.lines.map(line, describe_line(line))"
     Tax: order.sale.tax
     Extra fields: "size(default(order.sale.extra, {})) == 0 ? null : describe_extra(order.sale.extra)"

@@ -11,7 +11,7 @@ initial: new
 usual_path: [new, finding, offering, applied, closed]
 amount: {field: amount}
 fields:
-  amount: money
+  amount: {type: money, search: true}
   payer: {type: text, search: true}
   text: {type: text, search: true}
   date: date

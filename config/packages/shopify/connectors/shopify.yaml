@@ -23,6 +23,7 @@ auth:
   client_secret: {ref: "env:SHOPIFY_CLIENT_SECRET"}
 limits: {concurrency: 2, rate: 4/s}
 timeout: 30s
+links: {order: "/admin/orders?query={number}"}
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true

@@ -25,6 +25,7 @@ allow_private: true
 auth: {scheme: bearer, token: {ref: "env:TRYTON_KEY"}}
 limits: {concurrency: 1, rate: 50/s}        # Tryton locks a table to number an invoice, so parallel calls only fail and start again
 timeout: 5m
+links: {sales_order: "/#{path}/model/sale.sale/{id}", invoice: "/#{path}/model/account.invoice/{id}"}
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 30s}
 strict: true

@@ -15,6 +15,7 @@ allow_private: true                                   # shops host it themselves
 auth: {scheme: api_key, header: vendure-api-key, value: {ref: "env:VENDURE_API_KEY"}}
 limits: {concurrency: 2, rate: 5/s, burst: 5}         # it checks the key with bcrypt at every call
 timeout: 60s
+links: {order: "dashboard/orders/{id}"}
 response_max: 16777216
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 1m}

@@ -15,6 +15,7 @@ base_url: {ref: "env:WOOCOMMERCE_URL"}
 auth: {scheme: basic, username: {ref: "env:WOOCOMMERCE_KEY"}, password: {ref: "env:WOOCOMMERCE_SECRET"}}
 limits: {concurrency: 2, rate: 5/s}                   # there are no limits but your server
 timeout: 30s
+links: {order: "../../../wp-admin/post.php?action=edit&post={order.id}"}
 retry: {base: 1s, cap: 5m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true

@@ -38,6 +38,7 @@ auth:
 # 5 at once, 60 a minute and 5,000 a day, or fewer in a small plan, which the header tells (developer.xero.com, "API limits").
 limits: {concurrency: 4, rate: 55/m, burst: 5, daily: {calls: 5000, left: "headers['x-daylimit-remaining']"}}
 timeout: 30s
+links: {invoice: "https://go.xero.com/AccountsReceivable/View.aspx?InvoiceID={id}"}
 retry: {base: 1s, cap: 10m, within: 24h}
 breaker: {failures: 10, open_for: 1m}
 strict: true

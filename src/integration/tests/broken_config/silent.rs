@@ -184,6 +184,8 @@ const CONNECTORS: &[Rule] = &[
     (&[Words, Misspelled], "owner/*", "for people"),
     (OPTIONAL, "link", "optional"),
     (&[Misspelled], "link", "the vendor's address"),
+    (OPTIONAL, "links", "optional"),
+    (&[Deleted, Misspelled], "links/*", "optional, and the vendor's address"),
     (OPTIONAL, "session", "optional"),
     (&[Misspelled], "session/path", "the vendor's path"),
     (&[Misspelled], "session/take", "the vendor's header"),
