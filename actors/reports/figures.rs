@@ -60,6 +60,16 @@ impl MilestoneArrival {
 }
 
 impl Fact {
+    /// Returns the milestone that an instance has reached, which is empty for its successful end, and how.
+    #[doc(hidden)]
+    pub fn find_arrival(&self) -> Option<(&str, MilestoneArrival)> {
+        match self {
+            Self::Reached(milestone, how) => Some((milestone, *how)),
+            Self::Ended(Ending::Completed, how) => Some(("", *how)),
+            _ => None,
+        }
+    }
+
     /// Returns the key of its counter. It begins with the day, e.g. `2026-12-23`. Stored, so never change its form.
     pub fn key(&self, day: &str, process: &str) -> String {
         let (word, name, how) = match self {
@@ -112,7 +122,24 @@ pub fn list_counters(before: &State, record: &Record) -> Vec<String> {
         return Vec::new();
     }
     let day = day_of(record.envelope.at);
-    facts.iter().map(|fact| fact.key(&day, kind)).collect()
+    let mut keys: Vec<String> = facts.iter().map(|fact| fact.key(&day, kind)).collect();
+    if before.has_begun() && day_of(before.began_at) != day {
+        let arrivals = facts.iter().filter_map(Fact::find_arrival);
+        keys.extend(arrivals.map(|(milestone, _)| [&*day, kind, CARRIED, milestone, ""].join("\0")));
+    }
+    keys
+}
+
+/// The word of the counters that [`parse_carried_key`] reads. Stored, so never change it.
+const CARRIED: &str = "carried";
+
+/// Parses the key of a counter of those arrivals whose instances began on an earlier day, into day, process and milestone. The other
+/// arrivals of a day say how far its own instances have come.
+#[doc(hidden)]
+pub fn parse_carried_key(key: &str) -> Option<(&str, &str, &str)> {
+    let mut parts = key.split('\0');
+    let (day, process, word, milestone) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);
+    (word == CARRIED).then_some((day, process, milestone))
 }
 
 /// Returns the day of a time, e.g. `2026-12-23`.

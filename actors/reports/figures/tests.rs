@@ -85,7 +85,8 @@ impl CountedOrder {
         self.state.fold(&record);
         self.counted.extend(keys.iter().cloned());
         let strip = |key: &String| {
-            let rest = key.strip_prefix("2025-11-24\0order\0").expect("it is of that day");
+            let rest = key.strip_prefix(&format!("{}\0order\0", day_of(record.envelope.at)));
+            let rest = rest.expect("it is of that day");
             rest.trim_end_matches('\0').replace('\0', " ")
         };
         keys.iter().map(strip).collect()
@@ -141,6 +142,18 @@ fn a_problem_is_solved_when_another_hold_follows_or_its_entity_ends() {
     let exception = *order.state.exceptions.keys().next().unwrap();
     let counted = order.act(0, Action::Retry { exception, set: Value::Null });
     assert_eq!(counted, ["ended cancelled t-0", "solved hold lost 0"]);
+}
+
+#[test]
+fn an_arrival_on_a_later_day_is_also_counted_as_carried() {
+    let mut order = CountedOrder::new();
+    order.event(0, "order.placed");
+    let exception = *order.state.exceptions.keys().next().unwrap();
+    order.act(479, Action::Retry { exception, set: Value::Null });
+    order.event(480, "order.shipped");
+    let carried: Vec<_> = order.counted.iter().filter_map(|key| parse_carried_key(key)).collect();
+    assert_eq!(carried, [("2025-11-25", "order", "")], "it was packed at 23:59, and done at midnight");
+    assert_eq!(Fact::parse_key(order.counted.last().unwrap()), None, "earlier releases pass over it");
 }
 
 #[test]
