@@ -68,6 +68,7 @@ impl PeerRequestHandler {
                 let counted = self.board_counts.read();
                 PeerResponse::Board(counted.as_of, (*counted.board).clone())
             }
+            PeerRequest::Load => PeerResponse::Load(self.board_counts.list_samples()),
             PeerRequest::Exceptions { shards, query } => {
                 let (shards, overview) = self.exceptions.overview(&self.host, &shards, &query).await;
                 PeerResponse::Exceptions { shards, overview: Box::new(overview) }

@@ -33,7 +33,7 @@ use tokio::time::Instant;
 
 use super::DriverProgress;
 use super::acks::AckCounter;
-use super::counts::BoardSnapshot;
+use super::counts::{BoardSnapshot, LoadSample};
 use super::gate::{GateTicket, GateVerdict, StoreGate};
 use super::table::{ChangeSubscription, HolderTable};
 use super::totals::ExceptionTotals;
@@ -267,6 +267,18 @@ impl Router {
             }
         }
         (board, as_of, silent)
+    }
+
+    /// Returns the samples of the other nodes' load, by node. Nodes that do not answer, or run an earlier release, are left out.
+    #[doc(hidden)]
+    pub async fn collect_loads(&self) -> Vec<(String, Vec<LoadSample>)> {
+        let Some(others) = &self.others else { return Vec::new() };
+        let peers = others.peers().into_iter().filter(|peer| peer.node != *self.host.node());
+        futures::future::join_all(peers.map(|peer| others.fetch_load(peer)))
+            .await
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     /// Asks the nodes that hold `shards` for an overview of their exceptions. Returns each part with its shards. Nodes that do not answer are
@@ -504,6 +516,17 @@ impl PeerClient {
         let answered = self.transport.call(peer, PeerRequest::Board.encode().ok()?, COUNTED_WITHIN).await;
         match PeerResponse::decode(&answered.ok()?).ok()? {
             PeerResponse::Board(at, board) => Some((at, board)),
+            _ => None,
+        }
+    }
+
+    async fn fetch_load(&self, peer: Peer) -> Option<(String, Vec<LoadSample>)> {
+        if self.members.borrow().get(&peer.node)?.card.protocol < TOTALS_SINCE {
+            return None;
+        }
+        let answered = self.transport.call(&peer, PeerRequest::Load.encode().ok()?, COUNTED_WITHIN).await;
+        match PeerResponse::decode(&answered.ok()?).ok()? {
+            PeerResponse::Load(samples) => Some((peer.node.to_string(), samples)),
             _ => None,
         }
     }

@@ -17,9 +17,10 @@ use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
 use syncline_base::deliver::{DeliverError, InFlightLimit, Priority, Reply};
 
+use super::counts::LoadSample;
 use super::totals::ExceptionTotals;
 
-/// The first version of the protocol that has [`PeerRequest::ExceptionTotals`].
+/// The first version of the protocol that has [`PeerRequest::ExceptionTotals`] and [`PeerRequest::Load`].
 pub(super) const TOTALS_SINCE: u32 = 2;
 
 /// A request from one node to another. The receiver never forwards it: it answers, or names the holder of the shard.
@@ -56,6 +57,8 @@ pub(super) enum PeerRequest {
     },
     /// Return the totals of the open exceptions of these shards, as far as you hold them.
     ExceptionTotals(BTreeSet<ShardId>),
+    /// Return the samples of your load.
+    Load,
 }
 
 /// An answer between nodes.
@@ -89,6 +92,8 @@ pub(super) enum PeerResponse {
     },
     /// The shards that were counted, and the totals of their open exceptions.
     ExceptionTotals(BTreeSet<ShardId>, ExceptionTotals),
+    /// The samples of the answering node's load.
+    Load(Vec<LoadSample>),
 }
 
 /// A [`DeliverError`], as sent between nodes.

@@ -30,6 +30,17 @@ pub fn render_process_metrics() -> String {
     text
 }
 
+/// Returns the CPU time of this process in milliseconds, and its resident memory in bytes if the system reports that.
+#[doc(hidden)]
+pub fn measure_process() -> (u64, Option<u64>) {
+    let cpu = clock_gettime(ClockId::ProcessCPUTime);
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    (
+        u64::try_from(cpu.tv_sec * 1_000 + cpu.tv_nsec / 1_000_000).unwrap_or(0),
+        parse_size(&status, MEMORY[0].0),
+    )
+}
+
 /// Returns the bytes in a line such as `VmRSS:  2048 kB`.
 fn parse_size(status: &str, field: &str) -> Option<u64> {
     let size = status.lines().find_map(|line| line.strip_prefix(field))?;

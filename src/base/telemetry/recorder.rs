@@ -80,6 +80,12 @@ impl Metrics {
         self.reader.render()
     }
 
+    /// Returns how many messages have come to this node since it started, and how many it has processed. The others wait in the intake.
+    #[doc(hidden)]
+    pub fn count_traffic(&self) -> (u64, u64) {
+        super::scrape::Scrape::parse(&self.reader.render()).map_or_default(|scrape| scrape.count_traffic())
+    }
+
     /// Compacts the recorded values. Call it every few seconds, or histograms keep each value until metrics are read.
     pub fn run_upkeep(&self) {
         self.reader.run_upkeep();

@@ -192,6 +192,14 @@ impl Scrape {
         self.sum(metric.name, filter).map(|value| value as u64)
     }
 
+    /// Returns the messages that have arrived, and those that were processed.
+    pub(super) fn count_traffic(&self) -> (u64, u64) {
+        let read = |metric, filter: &[(&str, &str)]| self.read_gauge(metric, filter).unwrap_or(0);
+        let processed = read(&INGRESS_EVENTS, &[]);
+        let direct = processed.saturating_sub(read(&INTAKE, &[("outcome", "drained")]));
+        (direct + read(&INTAKE, &[("outcome", "accepted")]), processed)
+    }
+
     fn summarize_timing(&self, metric: &Metric, filter: &[(&str, &str)], seconds: f64) -> TimingSummary {
         let name = metric.name;
         let count = self.sum(&format!("{name}_count"), filter).unwrap_or_default();
