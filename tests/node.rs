@@ -17,6 +17,7 @@ mod evidence;
 mod figures;
 mod files;
 mod formats;
+mod home;
 mod inbox;
 mod links;
 mod notices;

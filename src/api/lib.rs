@@ -25,10 +25,12 @@ mod exception;
 mod figures;
 mod finance;
 mod form;
+mod home;
 mod inbox;
 mod json;
 mod linked;
 mod list;
+mod load;
 mod migration;
 mod names;
 mod operate;
@@ -124,6 +126,11 @@ pub use form::{
     DecideRequest, DecisionChoice, DecisionForm, DecisionKind, DecisionPreview, DecisionResult, InputField,
     InputItem, InputOption,
 };
+#[doc(hidden)]
+pub use home::{
+    CloseProgress, CountedFigure, CountedQuery, CountedRecords, DayOutcome, FlowChoice, OperateOverview,
+    OutcomeTotals, Outcomes, ProcessOutcomes, StopCause, TimeBand,
+};
 pub use inbox::{
     CauseGroup, CommentInfo, ConsoleStatus, Inbox, InboxViews, KnownFault, ME, Money, NOBODY, OperateInbox,
     TriageInfo, TriageRequest,
@@ -131,6 +138,8 @@ pub use inbox::{
 pub use json::{Page, to_raw_json};
 pub use linked::{LinkedException, OperateLinks};
 pub use list::{ColumnValue, RecordColumns, RecordList, RecordQuery};
+#[doc(hidden)]
+pub use load::{ClusterLoad, KindCount, LoadPoint, MemoryDay, NodeLoad};
 pub use migration::MigrationRequest;
 #[doc(hidden)]
 pub use names::{OperateNames, ProcessName, RecordName, has_hash};

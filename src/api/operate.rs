@@ -219,6 +219,11 @@ pub trait Operate:
     fn names(&self) -> Option<&dyn crate::OperateNames> {
         None
     }
+    /// Returns the operations behind the home page and the cluster's page, if there are any.
+    #[doc(hidden)]
+    fn overviews(&self) -> Option<&dyn crate::OperateOverview> {
+        None
+    }
     /// Returns the operations for agents, if there are any.
     fn agents(&self) -> Option<&dyn crate::OperateAgents> {
         None

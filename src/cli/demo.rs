@@ -140,7 +140,8 @@ fn print_endpoints(stage: &DemoStage, directory: &Path) {
     let to = if node.port() == 7171 { String::new() } else { format!(" --node http://{node}") };
     note(format_args!(
         "\nThe console is open until you press Ctrl-C:\n\
-         \x20 the inbox        http://{node}/\n\
+         \x20 start here       http://{node}/\n\
+         \x20 the inbox        http://{node}/exceptions\n\
          \x20 an order         http://{node}/entities/order/webshop-100001\n\
          \x20 a customer       http://{node}/entities/customer/accounts-70003\n\
          \x20 a supplier       http://{node}/entities/supplier/SUP-00011\n\

@@ -7,9 +7,12 @@ mod allocation;
 mod approvals;
 mod backlogs;
 mod board;
+mod calendar;
 mod calls;
 mod changes;
+mod charts;
 pub(crate) mod close;
+mod cluster;
 mod columns;
 mod contracts;
 mod copies;
@@ -23,6 +26,7 @@ pub(crate) mod evidence;
 mod exceptions;
 mod failure;
 mod figures;
+mod home;
 mod icons;
 mod inbox;
 mod integrations;
@@ -36,6 +40,7 @@ mod receivables;
 mod reconciliations;
 mod record;
 mod records;
+mod reports;
 mod search;
 mod setup;
 mod sign_in;
@@ -90,6 +95,9 @@ pub(super) use visitor::find_signed_in;
 
 pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
     Router::new()
+        .merge(home::routes())
+        .merge(cluster::routes())
+        .merge(reports::routes())
         .merge(inbox::routes())
         .merge(activity::routes())
         .merge(approvals::routes())
@@ -120,10 +128,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .route("/systems/resume", post(systems::resume))
         .route("/integrations/connect", post(sign_in::begin))
         .route("/connect/callback", get(sign_in::finish))
-        .route("/processes", get(show_processes))
         .route("/processes/{process}", get(figures::show_process))
-        .route("/figures", get(figures::show_overview))
-        .route("/reports", get(figures::show_overview))
         .route("/figures.csv", get(figures::export))
         .merge(close::routes())
         .route("/slo", get(show_slo))
@@ -327,16 +332,6 @@ async fn show_integrations(
     let balance = backend.operate.balance().await.map_err(to_problem)?.items;
     let content = integrations::render_page(&sources, &balance);
     Ok(HtmlPage::new("Integrations", Some(&visitor), &content))
-}
-
-async fn show_processes(
-    visitor: Visitor,
-    backend: Backend,
-    params: QueryParams,
-) -> Result<HtmlPage, ErrorPage> {
-    params.finish("none")?;
-    let board = backend.operate.board().await.map_err(to_problem)?;
-    Ok(HtmlPage::new("Processes", Some(&visitor), &board::render_processes(&board)))
 }
 
 async fn show_slo(visitor: Visitor, backend: Backend, params: QueryParams) -> Result<HtmlPage, ErrorPage> {

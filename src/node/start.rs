@@ -455,6 +455,7 @@ impl Startup<'_> {
             close_cache: Arc::default(),
             balances: Arc::default(),
             gauges: Arc::default(),
+            daily_counts: Arc::default(),
             readers: Arc::new(Semaphore::new(syncline_operations::READERS)),
             leaving: Arc::new(AtomicBool::new(false)),
             viewer: None,

@@ -23,6 +23,7 @@ use syncline_routing::inbox::{ShardRows, collect_rows};
 use super::query_checks::unknown_name_error;
 use super::{OperationsService, store_refusal, to_refusal};
 
+mod progress;
 mod scope;
 mod sign_off;
 mod tie_out;
@@ -268,7 +269,7 @@ impl OperationsService {
         self.visit_states(&held, add).await
     }
 
-    async fn filter_heads(
+    pub(crate) async fn filter_heads(
         &self,
         kind: &str,
         mut is_wanted: impl FnMut(&JournalHead) -> bool + Send,

@@ -334,7 +334,7 @@ impl FigureList<'_> {
 }
 
 /// Describes the cause of a problem, as it is counted.
-fn describe_cause(cause: &str) -> String {
+pub(super) fn describe_cause(cause: &str) -> String {
     let (class, about) = cause.split_once(' ').unwrap_or((cause, ""));
     let about = to_words(about);
     match class {

@@ -80,8 +80,10 @@ mod inbox;
 mod interventions;
 mod linked;
 mod list;
+mod load;
 pub(crate) mod masking;
 mod names;
+mod outcomes;
 mod overview;
 mod paging;
 mod pause;
@@ -113,6 +115,8 @@ pub use finance::BalanceCache;
 #[doc(hidden)]
 pub use gauges::GaugeCache;
 pub use linked::ChatClickHandler;
+#[doc(hidden)]
+pub use outcomes::DailyCountCache;
 use pause::PauseChange;
 pub use privacy::PrivacyContext;
 pub use proposals::ApprovalService;
@@ -167,6 +171,7 @@ pub struct OperationsService {
     pub close_cache: Arc<tokio::sync::Mutex<close::CloseCache>>,
     pub balances: Arc<BalanceCache>,
     pub gauges: Arc<GaugeCache>,
+    pub daily_counts: Arc<DailyCountCache>,
     /// Limits concurrent list requests.
     pub readers: Arc<Semaphore>,
     /// True while the node is stopping.
@@ -635,6 +640,10 @@ impl api::Operate for OperationsService {
     }
 
     fn names(&self) -> Option<&dyn api::OperateNames> {
+        Some(self)
+    }
+
+    fn overviews(&self) -> Option<&dyn api::OperateOverview> {
         Some(self)
     }
 

@@ -323,11 +323,11 @@ impl RecordListBuilder {
     }
 }
 
-fn write_position((Reverse(changed), entity): &ListPosition) -> String {
+pub(super) fn write_position((Reverse(changed), entity): &ListPosition) -> String {
     format!("{}:{entity}", changed.0)
 }
 
-fn read_position(text: &str) -> Result<ListPosition, Refusal> {
+pub(super) fn read_position(text: &str) -> Result<ListPosition, Refusal> {
     let parts = || {
         let (changed, entity) = text.split_once(':')?;
         Some((Reverse(Timestamp(changed.parse().ok()?)), EntityId::parse(entity).ok()?))

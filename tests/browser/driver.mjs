@@ -12,14 +12,16 @@ const COLOURS = { runOnly: { type: 'rule', values: ['color-contrast'] }, resultT
 
 export const openBrowser = () => chromium.launch({ executablePath: process.env.CHROMIUM });
 
-// Signs in as a person does; on a node that needs no token there is no form.
+// Signs in as a person does, and opens the inbox; on a node that needs no token there is no form.
 export async function signIn(page, home, token) {
   await page.goto(home);
   // Pages hold still unless a step resumes their updates.
   await page.evaluate(() => localStorage.setItem('syncline.live', 'off'));
-  if (!token) return;
-  await page.getByLabel('Your access token').fill(token);
-  await page.getByRole('button', { name: 'Sign in' }).click();
+  if (token) {
+    await page.getByLabel('Your access token').fill(token);
+    await page.getByRole('button', { name: 'Sign in' }).click();
+  }
+  await page.getByRole('link', { name: 'Open the inbox' }).click();
   await page.getByRole('heading', { name: 'Inbox', level: 1 }).waitFor();
 }
 

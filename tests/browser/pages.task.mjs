@@ -29,7 +29,8 @@ async function findPages(page) {
     for (const href of await page.$$eval('a[href]:not([download])', (links) => links.map((link) => link.href))) {
       const url = new URL(href);
       const isPage = url.origin === home && !/^\/(v1|login)\b|\.\w+$/.test(url.pathname);
-      if (!isPage || url.searchParams.size > 1 || kinds.has(findKind(url))) continue;
+      const isCombined = url.searchParams.size > 1 && url.pathname !== '/records/counted';
+      if (!isPage || isCombined || kinds.has(findKind(url))) continue;
       kinds.add(findKind(url));
       found.push(url.pathname + url.search);
     }

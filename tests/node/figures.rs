@@ -42,13 +42,13 @@ milestones:
   moved: {reached_in: [moving], within: 1h}
 "#;
 
-fn files_with_goal(goal: &str) -> Files {
+pub(super) fn files_with_goal(goal: &str) -> Files {
     let mut files = files();
     files.insert("processes/parcel.yaml".to_owned(), format!("{PARCEL}{goal}"));
     files
 }
 
-async fn see(node: &Node, message: &str, parcel: &str, weight: &str) {
+pub(super) async fn see(node: &Node, message: &str, parcel: &str, weight: &str) {
     let body = json!({"type": "seen", "parcel": parcel, "at": "depot", "weight": weight});
     assert_eq!(send(node, message, &body).await, 200);
 }

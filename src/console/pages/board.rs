@@ -1,23 +1,13 @@
-//! The pages of processes and of service level objectives.
+//! The page of service level objectives.
 
 use maud::{Html, html};
-use syncline_api::{Board, ProcessInfo, SloInfo, StateCountInfo};
+use syncline_api::{Board, SloInfo, StateCountInfo};
 
 use super::figures::process_path;
-use super::words::{encode, render_entity_link, render_minute, to_words};
-
-/// Renders the page of processes.
-pub(super) fn render_processes(board: &Board) -> Html {
-    html! {
-        div.top { h1 { "Processes" } (render_as_of(board)) }
-        p { a href="/figures" { "Figures: this month against the last" } }
-        @if board.processes.is_empty() { p.empty { "No data yet. The first count takes a few seconds." } }
-        @for process in &board.processes { (render_process_card(process)) }
-    }
-}
+use super::words::{render_entity_link, render_minute, to_words};
 
 /// Shows how old the counts are, and which nodes are missing from them.
-fn render_as_of(board: &Board) -> Html {
+pub(super) fn render_as_of(board: &Board) -> Html {
     html! {
         @if let Some(at) = &board.as_of { span.quiet { "as of " (render_minute(at)) } }
         @if !board.silent.is_empty() {
@@ -26,55 +16,8 @@ fn render_as_of(board: &Board) -> Html {
     }
 }
 
-fn render_process_card(process: &ProcessInfo) -> Html {
-    html! {
-        article {
-            h2.first { a href=(process_path(&process.process)) { (process.title) } " " span.count { (process.process) } }
-            p.facts {
-                span { strong { (process.open) } " running" }
-                @if process.late > 0 { span.nobody { strong { (process.late) } " late" } } @else { span { "none late" } }
-                span { strong { (process.completed) } " completed" (render_in_time(process)) }
-                @if process.cancelled > 0 { span { (process.cancelled) " cancelled" } }
-                @if process.failed > 0 { span.nobody { (process.failed) " failed" } }
-                span.quiet { "owner " (process.owner) @if !process.escalate.is_empty() { ", " (process.escalate) } }
-            }
-            @if !process.states.is_empty() { (render_states(process)) }
-        }
-    }
-}
-
-fn render_in_time(process: &ProcessInfo) -> Html {
-    html! {
-        @if process.completed > 0 { ", " (format_percent(process.in_time, process.completed)) " in time" }
-        " " span.quiet { "in the last 30 days" }
-    }
-}
-
-fn render_states(process: &ProcessInfo) -> Html {
-    let exceptions = format!("/exceptions?kind={}", encode(&process.process));
-    html! {
-        table {
-            thead { tr { th { "State" } th { "Running" } th { "Late" } th { "Longest wait" } th { "Time in this state" } } }
-            tbody { @for state in &process.states { (render_state_row(state)) } }
-        }
-        p.quiet { a href=(exceptions) { "Show exceptions" } }
-    }
-}
-
-fn render_state_row(state: &StateCountInfo) -> Html {
-    html! {
-        tr {
-            td { (to_words(&state.state)) }
-            td { (state.open) }
-            td { @if state.late > 0 { span.nobody { (state.late) } } @else { "0" } }
-            td { (render_oldest(state)) }
-            td { (format_duration(state.seconds)) }
-        }
-    }
-}
-
 /// Renders the record that has waited longest. The counts do not name one that rests in the archive.
-fn render_oldest(state: &StateCountInfo) -> Html {
+pub(super) fn render_oldest(state: &StateCountInfo) -> Html {
     if state.oldest.is_empty() {
         html! { "an archived record" }
     } else {
@@ -87,7 +30,7 @@ pub(super) fn render_objectives(board: &Board) -> Html {
     html! {
         div.top { h1 { "Objectives" } (render_as_of(board)) }
         @if board.slos.is_empty() {
-            p.empty { "No objectives yet. Define one in OpenSLO format in " code { "slos/" } "." }
+            p.empty { "No objectives are set. The " a href="/reports" { "reports" } " show how each process is doing." }
         }
         @for slo in &board.slos { (render_objective(slo, board)) }
     }
@@ -101,7 +44,7 @@ fn render_objective(slo: &SloInfo, board: &Board) -> Html {
             h2.first { (slo.title) }
             p.facts {
                 span {
-                    "of " a href="/processes" { (to_words(&slo.process)) } ", " (to_words(&slo.milestone)) " within "
+                    "of " a href=(process_path(&slo.process)) { (to_words(&slo.process)) } ", " (to_words(&slo.milestone)) " within "
                     (slo.within_seconds.map_or_else(|| "?".to_owned(), format_duration))
                 }
                 span { "target " strong { (format_share(slo.target)) } " in " (format_duration(slo.window_seconds)) }
@@ -138,11 +81,6 @@ fn format_share(ratio: f64) -> String {
     format!("{} %", text.trim_end_matches('0').trim_end_matches('.'))
 }
 
-/// Formats a share as a percentage, rounded down, so that 100 % means all.
-fn format_percent(part: u64, whole: u64) -> String {
-    format!("{} %", (part * 100).checked_div(whole).unwrap_or(100))
-}
-
 /// Formats a duration in its one or two largest units: `3 d 4 h`.
 pub(super) fn format_duration(seconds: u64) -> String {
     let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
@@ -166,9 +104,5 @@ mod tests {
         let times = [0, 59, 60, 3_661, 7_200, 86_400, 280_000].map(format_duration);
         assert_eq!(times, ["0 s", "59 s", "1 min", "1 h 1 min", "2 h", "1 d", "3 d 5 h"]);
         assert_eq!([0.9, 0.999, 0.12345, 1.0].map(format_share), ["90 %", "99.9 %", "12.35 %", "100 %"]);
-        assert_eq!(
-            [format_percent(999, 1_000), format_percent(2, 2), format_percent(0, 0)],
-            ["99 %", "100 %", "100 %"]
-        );
     }
 }

@@ -9,6 +9,7 @@ use syncline_api::{CallInfo, CallMessage, KeepCallsRequest, RecordCalls, Timelin
 use syncline_base::problem::HttpProblem;
 use syncline_model::id::EntityId;
 
+use super::icons::icon;
 use super::layout::{ErrorPage, HtmlPage};
 use super::visitor::Decider;
 use super::words::{class_title, entity_path, indent, render_entity_link, render_minute};
@@ -88,7 +89,7 @@ pub(super) async fn render_card(
                 }
                 @if may_decide && has_calls {
                     form method="post" action={ (entity_path(&record)) "/calls" } {
-                        button.second title="Saved in the audit trail with your name" { "Show personal data" }
+                        button.second title="Saved in the audit trail with your name" { (icon("lock")) "Show personal data" }
                     }
                 }
             }
@@ -164,7 +165,7 @@ fn render_entry(entry: &TimelineEntry) -> Html {
     let class = find_exception(entry);
     html! {
         div.line {
-            (render_mark(if class.is_some() { ("bad", "✕") } else { ("", "←") }, &entry.at))
+            (render_mark(if class.is_some() { ("bad", "cross") } else { ("", "back") }, &entry.at))
             span.what { (record::describe(entry)) @if let Some(class) = class { small { (class_title(class)) } } }
             @if class.is_some() { span { span.tag.bad { "Stopped" } } }
         }
@@ -173,17 +174,17 @@ fn render_entry(entry: &TimelineEntry) -> Html {
 
 fn render_mark((class, sign): (&str, &str), at: &str) -> Html {
     html! {
-        span class={ "mark " (class) } aria-hidden="true" { (sign) }
+        span class={ "mark " (class) } { (icon(sign)) }
         time datetime=(at) title=(at) { (at.get(11..19).unwrap_or(at)) }
     }
 }
 
 fn render_call(call: &CallInfo, longest_ms: u64, is_open: bool) -> Html {
     let (class, sign) = match &*call.outcome {
-        "found" | "absent" => ("good", "?"),
-        "ok" => ("good", "→"),
-        "failed" | "refused" | "unreadable" | "unconfirmed" => ("bad", "✕"),
-        _ => ("warn", "!"),
+        "found" | "absent" => ("good", "search"),
+        "ok" => ("good", "arrow"),
+        "failed" | "refused" | "unreadable" | "unconfirmed" => ("bad", "cross"),
+        _ => ("warn", "clock"),
     };
     html! {
         details open[is_open] {

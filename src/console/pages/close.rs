@@ -27,8 +27,6 @@ mod totals;
 /// Maximum number of items under one heading on the page. The file has all.
 const ITEMS_MAX: usize = 50;
 
-const MONTHS: &str = "January February March April May June July August September October November December";
-
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new()
         .route("/close", get(show))
@@ -94,11 +92,8 @@ fn month_path(month: &str) -> String {
 /// Writes `2026-11` as `November 2026`, and `2026-11:us` as `November 2026 (us)`.
 fn name_month(close: &str) -> String {
     let (month, company) = CloseChecklist::split_name(close);
-    let name = || {
-        let (year, number) = month.split_once('-')?;
-        Some(format!("{} {year}", MONTHS.split(' ').nth(number.parse::<usize>().ok()?.checked_sub(1)?)?))
-    };
-    let name = name().unwrap_or_else(|| "This month".to_owned());
+    let name = super::calendar::find_month(month)
+        .map_or_else(|| "This month".to_owned(), |name| format!("{name} {month:.4}"));
     if company.is_empty() { name } else { format!("{name} ({company})") }
 }
 

@@ -69,6 +69,11 @@ impl ColumnSet {
         html! { @for (label, has_amounts) in &self.labels { (order.render_heading(path, label, *has_amounts)) } }
     }
 
+    /// Renders the headings of a list that cannot be sorted.
+    pub(super) fn render_plain_headings(&self) -> Html {
+        html! { @for (label, has_amounts) in &self.labels { th.num[*has_amounts] scope="col" { (label) } } }
+    }
+
     pub(super) fn render_cells(&self, record: &RecordColumns) -> Html {
         html! {
             @for (label, _) in &self.labels {

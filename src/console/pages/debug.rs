@@ -11,6 +11,7 @@ use syncline_base::guard::require_role;
 use syncline_base::problem::HttpProblem;
 use syncline_model::builtin::BUILTIN;
 
+use super::icons::icon;
 use super::layout::{ErrorPage, HtmlPage};
 use super::version_offer::{self, render_sentence};
 use super::visitor::Visitor;
@@ -219,7 +220,7 @@ fn render_keeping(record: &EntityInfo, diagnosis: &Diagnosis) -> Html {
                 }
             }
             label { "Name" input name="name" maxlength="200" placeholder="What the case shows" autocomplete="off"; }
-            button.second { "Download the test" }
+            button.second { (icon("flask")) "Download the test" }
         }
     }
 }

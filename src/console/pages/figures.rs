@@ -1,4 +1,4 @@
-//! The figures of processes, a period against the one before: the overview of all, and the page of one with its map.
+//! The figures of processes, a period against the one before: the page of one with its map, and the file of all.
 
 use axum::response::IntoResponse;
 use maud::{Html, html};
@@ -25,30 +25,6 @@ const CARDS: [&str; 3] = ["done", "touch_free", "time_to_done"];
 
 /// Height of the highest bar of the chart.
 const BAR_MAX: u64 = 100;
-
-/// Shows the figures of all processes (`GET /figures`).
-pub(super) async fn show_overview(
-    visitor: Visitor,
-    backend: Backend,
-    params: QueryParams,
-) -> Result<HtmlPage, ErrorPage> {
-    let query = read_query(params)?;
-    let report = backend.operate.figures(&query).await.map_err(to_problem)?;
-    let content = html! {
-        div.top {
-            h1 { "Figures" }
-            (render_period_links("/figures", &query))
-        }
-        (describe_days(&report))
-        @for process in &report.processes {
-            article {
-                h2.first { a href=(process_path(&process.process)) { (process.title) } }
-                (render_figure_table(&process.figures))
-            }
-        }
-    };
-    Ok(HtmlPage::new("Figures", Some(&visitor), &content))
-}
 
 /// Exports the figures (`GET /figures.csv`).
 pub(super) async fn export(
@@ -85,7 +61,7 @@ pub(super) async fn show_process(
     let find = |name: &str| figures.figures.iter().find(|figure| figure.name == name);
     let (done, cards) = (find("done"), CARDS.into_iter().filter_map(find));
     let content = html! {
-        p.quiet { a href="/processes" { "Processes" } }
+        nav.crumbs aria-label="Breadcrumb" { a href="/reports" { "Reports" } span { "/" } (map.title) }
         div.top {
             h1 { (map.title) }
             (render_period_links(&process_path(&name), &query))
@@ -120,7 +96,7 @@ pub(super) fn process_path(name: &str) -> String {
 }
 
 /// Links to the week and the month, and to the file with the same figures.
-fn render_period_links(path: &str, query: &FigureQuery) -> Html {
+pub(super) fn render_period_links(path: &str, query: &FigureQuery) -> Html {
     let is_week = query.week.is_some();
     let all = [
         ("month", query.month.as_deref()),
@@ -138,7 +114,7 @@ fn render_period_links(path: &str, query: &FigureQuery) -> Html {
     }
 }
 
-fn describe_days(report: &FigureReport) -> Html {
+pub(super) fn describe_days(report: &FigureReport) -> Html {
     let days = |days: &DayRange| {
         html! {
             (days.first)
@@ -173,7 +149,7 @@ fn render_figure_table(figures: &[ProcessFigure]) -> Html {
 }
 
 /// Formats a value for people: `1,393`, `99.2 %`, `4 min 10 s`.
-fn format_value(unit: FigureUnit, value: Option<&Number>) -> String {
+pub(super) fn format_value(unit: FigureUnit, value: Option<&Number>) -> String {
     let Some(value) = value.and_then(Number::as_f64) else { return "–".to_owned() };
     match unit {
         FigureUnit::Count => group_digits(to_whole(value)),
@@ -196,7 +172,7 @@ fn describe_comparison(figure: &ProcessFigure) -> String {
 }
 
 /// Describes a change: counts and times in per cent, shares in percentage points. `None` without anything to compare.
-fn describe_change(figure: &ProcessFigure) -> Option<String> {
+pub(super) fn describe_change(figure: &ProcessFigure) -> Option<String> {
     let (value, before) = (figure.value.as_ref()?.as_f64()?, figure.before.as_ref()?.as_f64()?);
     let (difference, unit) = match figure.unit {
         FigureUnit::Share => ((value - before) * 100.0, "points"),

@@ -48,7 +48,6 @@ pub(super) const MANY_MAX: usize = 200;
 
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new()
-        .route("/", get(show_inbox))
         .route("/exceptions", get(show_inbox))
         .route("/exceptions.csv", get(export))
         .route("/exceptions/done", post(done::mark_done))

@@ -19,16 +19,18 @@ use crate::ConsoleState;
 const EVENT_STREAM: &str = "text/event-stream";
 
 /// The pages that are kept up to date, besides those of one record or process.
-const PAGES: [&str; 11] = [
+const PAGES: [&str; 13] = [
     "/",
     "/activity",
     "/approvals",
+    "/cluster",
     "/exceptions",
     "/integrations",
     "/messages",
     "/processes",
     "/reconciliations",
     "/records",
+    "/reports",
     "/slo",
     "/systems",
 ];

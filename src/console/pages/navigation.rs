@@ -48,6 +48,7 @@ const ENGINEERS_PAGES: &[Entry] = &[
     ("/sync", "Sync", "sync"),
     ("/drift", "Drift", "alert"),
     ("/deployments", "Deployments", "deploy"),
+    ("/cluster", "Cluster", "cluster"),
     ("/api", "API", "flask"),
 ];
 
@@ -57,6 +58,7 @@ const PARENTS: &[(&str, &str)] = &[
     ("/activity", "/reports"),
     ("/entities", "/records"),
     ("/evidence", "/reports"),
+    ("/figures", "/reports"),
     ("/import", "/statements"),
     ("/processes", "/reports"),
     ("/reconciliations", "/reports"),

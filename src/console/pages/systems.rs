@@ -35,7 +35,7 @@ const ENDS: [(&str, &str); 6] = [
 
 /// The state of a system as people see it, the worst first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Health {
+pub(super) enum Health {
     KeyRefused,
     Down,
     NeedsSignIn,
@@ -49,7 +49,7 @@ enum Health {
 }
 
 impl Health {
-    fn of(connector: &ConnectorInfo) -> Self {
+    pub(super) fn of(connector: &ConnectorInfo) -> Self {
         if connector.paused {
             Self::Paused
         } else if connector.is_key_refused() {
@@ -73,7 +73,7 @@ impl Health {
         }
     }
 
-    fn label(self) -> &'static str {
+    pub(super) fn label(self) -> &'static str {
         match self {
             Self::KeyRefused => "Not working",
             Self::Down => "Not responding",

@@ -4,6 +4,8 @@ use maud::{Html, html};
 use syncline_api::{ExceptionInfo, ExceptionQuery, Operate, Principal, VersionOffer};
 use syncline_base::config::Role;
 
+use super::icons::{icon, status_icon};
+
 /// Renders the offer for an exception outside the engineers' page. There it appears only if it helps, or if the process itself is at
 /// fault. `back` is the filter of the list to which a retry returns.
 pub(super) async fn render_offer(
@@ -60,12 +62,12 @@ pub(super) async fn render_card(
             }
             @if offer.obstacles.is_empty() {
                 ul.verdicts {
-                    li { @if offer.is_fixed { "It works on the stored data" } @else { "It can take over" } small { (render_sentence(&offer.describe_next())) } }
-                    li { "The state and the fields fit" small { "You need not write a migration." } }
-                    li { "Nothing is booked twice" small { "Completed steps stay as they are." } }
+                    li { (status_icon("done", "good")) @if offer.is_fixed { "It works on the stored data" } @else { "It can take over" } small { (render_sentence(&offer.describe_next())) } }
+                    li { (status_icon("done", "good")) "The state and the fields fit" small { "You need not write a migration." } }
+                    li { (status_icon("done", "good")) "Nothing is booked twice" small { "Completed steps stay as they are." } }
                 }
             } @else {
-                ul.verdicts.obstacles { @for why in &offer.obstacles { li { (render_sentence(why)) } } }
+                ul.verdicts.obstacles { @for why in &offer.obstacles { li { (status_icon("cross", "bad")) (render_sentence(why)) } } }
             }
             @if may_retry {
                 form method="post" action="/exceptions/retry-newest" {
@@ -76,7 +78,7 @@ pub(super) async fn render_card(
                     @if others > 0 {
                         label { input type="checkbox" name="cause" value=(offer.cause); " Also the other " (others) " with this cause" }
                     }
-                    button { "Retry on the newest version" }
+                    button.first { (icon("again")) "Retry on the newest version" }
                 }
             } @else if can_retry(offer, open) {
                 p.quiet { "An admin can retry it on that version." }

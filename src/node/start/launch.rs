@@ -219,6 +219,8 @@ impl Startup<'_> {
         };
         tasks.spawn_cancellable("monitor", monitor.run());
         tasks.spawn_cancellable("gauges", operator.clone().keep_reading_gauges());
+        tasks.spawn_cancellable("daily counts", operator.clone().keep_reading_daily_counts());
+        tasks.spawn_cancellable("load", operator.clone().keep_sampling_load(!self.is_read_only()));
         tasks.spawn_cancellable("indexer", operator.indexer.clone().run());
         tasks.spawn_cancellable("inbox", operator.exceptions.clone().run(host.clone(), journal.clone()));
     }

@@ -190,7 +190,7 @@ fn render_empty(query: &ExceptionQuery) -> Html {
             @else if has_delays() { "Nothing needs a decision yet, but some messages are still waiting to be processed." }
             @else {
                 "You're all caught up. Anything that needs a decision appears here, and its owner is notified. "
-                a href="/processes" { "See how the processes are doing" }
+                a href="/" { "See how today is going" }
             }
         }
     }

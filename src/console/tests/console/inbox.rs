@@ -95,7 +95,7 @@ async fn send(console: &Console, path: &str, form: &str) -> Answer {
 #[tokio::test]
 async fn the_inbox_shows_causes_with_true_totals_and_amounts() {
     let console = open();
-    for path in ["/", "/exceptions"] {
+    for path in ["/exceptions", "/exceptions?snoozed="] {
         let holds = [
             "<strong>€5,871.00</strong> held",
             "oldest 3 d",

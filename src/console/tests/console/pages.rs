@@ -28,20 +28,18 @@ pub(crate) fn page(answer: &Answer, status: u16, holds: &[&str]) {
 
 #[tokio::test]
 async fn processes_are_shown_with_what_is_late_and_what_waits_longest() {
-    let answer = open().get("/processes").await;
+    let answer = open().get("/reports").await;
     let holds = [
-        "<a href=\"/processes\" aria-current=\"page\">Processes</a>",
-        "<a href=\"/processes/order\">Order to cash</a> <span class=\"count\">order</span>",
-        "<strong>3</strong> running",
-        "<strong>1</strong> late",
-        "<strong>200</strong> completed, 99 % in time",
-        "owner order-management, #order-desk",
-        "<a href=\"/entities/order/SO-1001\">order/SO-1001</a>",
-        "<td>3 d 3 h</td>",
+        "<a href=\"/processes/order\">Order to cash</a>",
+        "1,393<small>+4 %</small>",
+        "href=\"/records?process=order\">3</a><small class=\"is-bad\">1 late</small>",
+        "3 d 3 h<small><a href=\"/entities/order/SO-1001\"",
         "without data from c, which did not answer",
-        "href=\"/exceptions?kind=order\"",
+        "href=\"/evidence\"",
+        "href=\"/slo\"",
     ];
     page(&answer, 200, &holds);
+    page(&open().get("/processes").await, 200, &holds);
     let guarded = Console::with_tokens(Fake::default());
     assert_eq!(guarded.get("/processes").await.status(), 401);
 }
@@ -109,7 +107,7 @@ async fn the_close_is_a_page_with_links_and_two_files() {
 async fn figures_are_compared_on_a_page_and_in_a_file() {
     let console = open();
     let answer = console.get("/figures?month=2026-11").await;
-    page(&answer, 200, &["<th scope=\"row\">Completed</th><td>1,393</td><td>1,340</td><td>+4 %</td>"]);
+    page(&answer, 200, &["1,393<small>+4 %</small>", "href=\"/figures.csv?month=2026-11\""]);
     let file = console.get("/figures.csv?month=2026-11").await;
     let rows = "process,figure,of,unit,value,before,title\n\
                 order,done,,count,1393,1340,Completed\n\
@@ -176,7 +174,7 @@ async fn systems_are_shown_trouble_first_and_are_paused_until_a_time() {
 async fn objectives_are_shown_with_what_is_left_of_their_error_budgets() {
     let answer = open().get("/slo").await;
     let holds = [
-        "<a href=\"/slo\" aria-current=\"page\">Objectives</a>",
+        "<a href=\"/reports\" aria-current=\"page\">",
         "Orders are booked in four hours",
         "booked within 4 h",
         "<strong>50 %</strong> of the error budget is left",
