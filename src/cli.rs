@@ -62,6 +62,7 @@ mod schema;
 mod show;
 mod sign_in;
 mod source;
+mod start;
 mod statement;
 mod store;
 mod sync;
@@ -117,6 +118,8 @@ enum OutputFormat {
 
 #[derive(Debug, Subcommand)]
 enum CliCommand {
+    /// Set up your shop and your ERP in the browser, and run a node.
+    Start(start::Args),
     /// Run a node until SIGTERM or Ctrl-C, then drain it.
     Run(run::Args),
     /// Print a one-time link that signs you in to the web console.
@@ -315,6 +318,7 @@ pub async fn run(cli: Cli) -> ExitCode {
         crate::integration::ENVIRONMENT.get_or_init(|| name);
     }
     let done = match cli.command {
+        CliCommand::Start(args) => Box::pin(run::run(args.into())).await,
         CliCommand::Run(args) => Box::pin(run::run(args)).await,
         CliCommand::SignIn(args) => sign_in::run(&args, out),
         CliCommand::Init(args) => init::run(&args, out),

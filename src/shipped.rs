@@ -13,7 +13,6 @@ mod demo;
 mod excerpt;
 mod packages;
 mod sample;
-mod settings;
 mod systems;
 mod templates;
 mod update;
@@ -30,7 +29,7 @@ pub(crate) use sample::{
     REPLACEMENT_SOURCES, WHOLE_SAMPLE, describe_frozen_connector, describe_frozen_template, find_sample_of,
     is_project_folder,
 };
-pub use settings::{EnvSetting, list_settings};
+pub use syncline_integration::variables::{EnvSetting, list_settings};
 pub(crate) use systems::list_systems_with_frozen;
 pub use systems::{PROOF_LEVELS, ShippedSystem, list_systems};
 pub use templates::{TemplateError, list_templates, template_files};

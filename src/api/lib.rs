@@ -10,6 +10,7 @@ mod call;
 mod class;
 mod close;
 mod cluster;
+mod connection;
 mod connector;
 mod contracts;
 pub mod csv;
@@ -24,6 +25,7 @@ mod evidence;
 mod exception;
 mod figures;
 mod finance;
+mod first_run;
 mod form;
 mod home;
 mod inbox;
@@ -81,6 +83,11 @@ pub use cluster::{
     AcceptLossRequest, ActiveOverride, ClusterInfo, HolderInfo, MemberInfo, OverrideRequest, SuspectShard,
 };
 #[doc(hidden)]
+#[doc(hidden)]
+pub use connection::{
+    ConnectionChange, ConnectionField, ConnectionFieldKind, ConnectionTest, ConnectionValue,
+    OperateConnections, RolloutState, SystemConnection,
+};
 pub use connector::{ApiEndInfo, KeyRefusalInfo, SystemStatus};
 pub use connector::{ConnectorInfo, DailyBudgetInfo, PauseRequest, ResumeRequest, SignInPage, SignInStatus};
 pub use contracts::Contracts;
@@ -121,6 +128,11 @@ pub use finance::{
     AgeingRow, AgeingTable, ConsoleEdit, EditRequest, FetchReport, FetchRequest, LayoutProposal, LineFate,
     MappingChoice, MappingOffer, OperateFinance, ReportedLine, STATEMENT_BYTES_MAX, SetupFinding,
     StatementReport, StatementRequest,
+};
+#[doc(hidden)]
+pub use first_run::{
+    FirstRun, OperateFirstRun, OrderPreview, PlannedOrder, PlannedOutlook, SystemChoice, SystemLack,
+    SystemOffer, SystemOfferKind,
 };
 pub use form::{
     DecideRequest, DecisionChoice, DecisionForm, DecisionKind, DecisionPreview, DecisionResult, InputField,

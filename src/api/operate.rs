@@ -233,6 +233,16 @@ pub trait Operate:
     fn debugging(&self) -> Option<&dyn crate::OperateDebugging> {
         None
     }
+    /// Returns the operations about the addresses and keys of systems, if there are any.
+    #[doc(hidden)]
+    fn connections(&self) -> Option<&dyn crate::OperateConnections> {
+        None
+    }
+    /// Returns the operations that lead to a go-live, if there are any.
+    #[doc(hidden)]
+    fn first_run(&self) -> Option<&dyn crate::OperateFirstRun> {
+        None
+    }
     /// Returns the operations that erase and export a person, if the store is encrypted.
     fn privacy(&self) -> Option<&dyn crate::OperatePrivacy> {
         None

@@ -21,6 +21,7 @@ use super::progress::ProgressLine;
 use super::{CliError, config_dir, test};
 
 mod edits;
+mod export;
 pub(super) mod review;
 mod stuck;
 mod writes;
@@ -117,6 +118,14 @@ pub(super) enum ConfigCommand {
         #[command(flatten)]
         to: NodeOptions,
     },
+    /// Write the files that the nodes run, with the edits from the console and without keys.
+    Export {
+        /// The directory to make. It must not exist, or be empty.
+        #[arg(default_value_os_t = config_dir())]
+        directory: PathBuf,
+        #[command(flatten)]
+        to: NodeOptions,
+    },
     /// Approve a deployment; the last approval applies it.
     Approve(DeploymentDecision),
     /// Reject a deployment.
@@ -183,6 +192,7 @@ impl ConfigCommand {
                 })
             }
             Self::Edits { write, to } => edits::run(&Client::new(&to)?, write.as_deref(), out).await,
+            Self::Export { directory, to } => export::run(&Client::new(&to)?, &directory, out).await,
             Self::Hash { directory } => out.print_value(&diff::load(&directory)?.hash, String::clone),
             Self::Status { expect, to } => {
                 let running: RunningIntegration = Client::new(&to)?.get(&["v1", "integration"], &[]).await?;

@@ -42,7 +42,7 @@ pub(super) fn load_for_command(matches: &ArgMatches, default_folder: PathBuf) {
         args = inner;
     }
     let get_path = |id: &str| args.try_get_one::<PathBuf>(id).ok().flatten().cloned();
-    let has_settings = matches!(command, "run" | "store");
+    let has_settings = matches!(command, "run" | "start" | "store");
     let settings = get_path("config").filter(|_| has_settings);
     let settings = settings.or_else(|| std::env::var_os("SYNCLINE_CONFIG").map(PathBuf::from));
     let mut files = EnvFiles::default();

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Command;
 
 const GROUPS: [(&str, &[&str]); 7] = [
-    ("Start", &["demo", "init", "run", "sign-in"]),
+    ("Start", &["demo", "start", "init", "run", "sign-in"]),
     (
         "Build an integration",
         &[
@@ -46,6 +46,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
 pub(super) const EXAMPLES: &str = "\
 Examples:
   syncline demo
+  syncline start
   syncline init --template order-to-cash --use shopify,odoo,stripe
   syncline lint config
   syncline test config

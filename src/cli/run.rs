@@ -7,8 +7,8 @@ use std::time::Duration;
 use syncline_api::ConsoleEdit;
 use syncline_base::config::{Settings, StoreKind, environment};
 use syncline_base::telemetry;
-use syncline_integration::edits;
 use syncline_integration::{Files, Integration};
+use syncline_integration::{edits, first_run};
 use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, StoreCopy, TraceExporter};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
@@ -35,8 +35,9 @@ Examples:
   syncline run --config /etc/syncline.toml
   syncline run --set http.listen=127.0.0.1:8080 --set log.format=json";
 
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 #[command(after_help = SETTINGS)]
+#[expect(clippy::struct_excessive_bools, reason = "they are the flags of a command")]
 pub(super) struct Args {
     /// A settings file (TOML) with the values that differ from the defaults.
     #[arg(long, value_name = "FILE", env = "SYNCLINE_CONFIG")]
@@ -57,6 +58,15 @@ pub(super) struct Args {
     #[arg(long, value_name = "BACKUP", num_args = 0..=1, conflicts_with = "dev")]
     #[expect(clippy::option_option, reason = "clap's form of a flag with an optional value")]
     read_only: Option<Option<PathBuf>>,
+    /// True to begin without systems if there is no integration.
+    #[arg(skip)]
+    may_begin: bool,
+}
+
+impl From<super::start::Args> for Args {
+    fn from(super::start::Args { config, set }: super::start::Args) -> Self {
+        Self { config, set, may_begin: true, ..Self::default() }
+    }
 }
 
 /// Pause between two attempts to start.
@@ -69,6 +79,7 @@ pub(super) async fn run(args: Args) -> Result<(), CliError> {
     let settings = Settings::load(args.config.as_deref(), environment(), &args.set)
         .map_err(|error| CliError::input(error.to_string()))?;
     telemetry::log::start(settings.log).map_err(|error| CliError::internal(error.to_string()))?;
+    first_run::SHIPPED.get_or_init(|| super::start::PACKAGES);
     let traces = TraceExporter::start(&settings).map_err(|error| to_failure(&error))?;
     let ended = if args.dev {
         Box::pin(dev::run(settings, output::Printer::new(false))).await
@@ -124,7 +135,7 @@ async fn start_read_only(
 async fn run_until_stopped(settings: Settings, args: &Args) -> Result<(), CliError> {
     // Before the node reports that it is ready, so that no signal is missed.
     let (mut signals, mut hangup) = (Signals::listen()?, listen_for(SignalKind::hangup())?);
-    let deployed = NodeLauncher { settings: &settings, own_files: args.own_files };
+    let deployed = NodeLauncher { settings: &settings, own_files: args.own_files, may_begin: args.may_begin };
     let mut node = tokio::select! {
         started = deployed.start_when_possible(None) => started?,
         () = signals.next() => return Ok(()),
@@ -201,6 +212,7 @@ fn explain_absence(directory: &Path) -> CliError {
         "make one, and run it:".to_owned(),
         format!("  syncline init {place} --template order-to-cash --use shopify,odoo"),
         format!("  syncline run --set node.config_dir={place}"),
+        "`syncline start` sets up your systems in the browser instead.".to_owned(),
         "`syncline demo` shows a running node without any set-up.".to_owned(),
     ];
     if is_project_folder(directory) {
@@ -208,6 +220,13 @@ fn explain_absence(directory: &Path) -> CliError {
     }
     let fix = lines.join("\n       ");
     CliError::input(format!("there is no integration in {}", directory.display())).fix(fix)
+}
+
+fn is_absent(directory: &Path) -> bool {
+    matches!(
+        integration::read_files(directory),
+        Err(integration::Error::Missing(_) | integration::Error::Empty(_))
+    )
 }
 
 /// Returns true for a folder in which earlier releases had the sample, unless it has an integration now.
@@ -234,6 +253,8 @@ struct NodeLauncher<'s> {
     settings: &'s Settings,
     /// True to ignore the applied integration.
     own_files: bool,
+    /// True to begin without systems if there is no integration.
+    may_begin: bool,
 }
 
 /// An error in launching a node.
@@ -276,11 +297,14 @@ impl NodeLauncher<'_> {
         // Others may have used a shared store, which then says what to run.
         let is_shared = self.settings.journal.store != StoreKind::Embedded;
         let is_up_to_store = is_shared && has_lost_sample(&self.settings.node.config_dir);
-        let own = (is_new && !is_up_to_store).then(|| load_integration(self.settings)).transpose()?;
+        let is_blank = self.may_begin && is_absent(&self.settings.node.config_dir);
+        let own =
+            (is_new && !is_up_to_store && !is_blank).then(|| load_integration(self.settings)).transpose()?;
         let machine = Machine::open(self.settings).await?;
         let Some(deployment) = machine.load_deployment().await?.filter(|_| !self.own_files) else {
             let own = match own {
                 Some(own) => own,
+                None if is_blank => read_applied(Ok(first_run::write_blank())).map_err(CliError::internal)?,
                 None => load_own(self.settings, &machine.list_processes().await?)?,
             };
             let node = self.start_with(port, machine, own).await?;

@@ -14,6 +14,7 @@ mod charts;
 pub(crate) mod close;
 mod cluster;
 mod columns;
+mod connection;
 mod contracts;
 mod copies;
 mod debug;
@@ -46,6 +47,7 @@ mod setup;
 mod sign_in;
 mod sign_on;
 mod spreadsheet;
+mod start;
 mod statements;
 mod sync;
 mod systems;
@@ -113,6 +115,8 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(receivables::routes())
         .merge(setup::routes())
         .merge(debug::routes())
+        .merge(connection::routes())
+        .merge(start::routes())
         .route("/exceptions/{kind}/{key}/{number}", get(show_exception))
         .route("/exceptions/decide", post(take_choice))
         .route("/exceptions/retry", post(retry))
@@ -142,6 +146,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .route("/login/start", get(sign_on::begin))
         .route("/login/callback", get(sign_on::finish))
         .route("/logout", post(sign_on::sign_out))
+        .layer(middleware::from_fn_with_state(state.clone(), start::lead_to_start))
         .layer(middleware::from_fn_with_state(state.clone(), sign_on::extend_session))
         .layer(middleware::from_fn_with_state(state.clone(), failure::complete_error_page))
         .merge(evidence::upload_routes())
@@ -169,6 +174,7 @@ async fn serve_style() -> impl IntoResponse {
             include_str!("cards.css"),
             include_str!("finance.css"),
             include_str!("pages/debug/debug.css"),
+            include_str!("pages/start/start.css"),
             include_str!("pages/close/report.css")
         ),
     )

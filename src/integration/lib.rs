@@ -42,12 +42,16 @@ use syncline_ingress::source::SourceDef;
 use syncline_model::document::table::Tables;
 use syncline_model::document::{ParsedDocuments, Problems};
 
+#[doc(hidden)]
+pub mod connections;
 mod difference;
 #[doc(hidden)]
 pub mod dry_run;
 pub mod edits;
 mod environment;
 mod files;
+#[doc(hidden)]
+pub mod first_run;
 pub mod import;
 mod loader;
 pub mod package;
@@ -55,6 +59,8 @@ pub mod packages;
 pub mod review;
 mod saved;
 pub mod suite;
+#[doc(hidden)]
+pub mod variables;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
 pub use environment::keys as environment_keys;

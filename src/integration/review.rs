@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub use calls::CallChecker;
+#[doc(hidden)]
+pub use scope::find_connector_scope;
 pub use scope::find_scope;
 pub(crate) use scope::list_served;
 use similar::TextDiff;

@@ -4,7 +4,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use syncline_actors::process::Catalog;
+use syncline_actors::process::{BUILTIN, Catalog};
 use syncline_actors::rights::Rights;
 use syncline_actors::slo::Slo;
 use syncline_actors::view::Views;
@@ -23,10 +23,11 @@ use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::SourceDef;
 use syncline_ingress::{self as ingress, Ingress};
 use syncline_integration::packages::{find_twin_senders, switches};
-use syncline_integration::{Files, Integration};
+use syncline_integration::{Files, Integration, first_run};
 use syncline_journal::SharedJournal;
 use syncline_operations::{
-    ApprovalService, ChatClickHandler, DeploymentContext, OperationsService, RightsChecker, SystemCatalog,
+    ApprovalService, ChatClickHandler, ConnectionContext, DeploymentContext, OperationsService,
+    RightsChecker, SystemCatalog,
 };
 use syncline_outbox::{self as outbox, Dispatcher, DispatcherDeps};
 use syncline_routing::counts::BoardCounts;
@@ -101,16 +102,39 @@ pub(crate) async fn assemble(
     begun: &mut StartupParts,
 ) -> Result<Node, Error> {
     let NodeDeps { mut integration, journal, clock, wire, seed, lookup, directory } = deps;
-    let switch_note = Box::pin(add_switch_times(&mut integration, &journal, &clock)).await?;
+    let is_live = first_run::is_live(&integration.files);
+    let switch_note =
+        if is_live { Box::pin(add_switch_times(&mut integration, &journal, &clock)).await? } else { None };
     if directory.as_ref().is_some_and(|directory| directory.is_read_only) {
         read_only::disconnect(&mut integration, settings);
     }
     let (tasks, is_same_process) = (TaskSet::default(), port.is_some());
-    let startup = Startup { settings, journal, clock, wire, seed, lookup, directory, tasks, is_same_process };
+    let folder = directory.as_ref().map(|_| settings.node.data_dir.clone());
+    let switching = is_same_process.then_some(&*settings.node.name);
+    let connections =
+        ConnectionContext::open(&integration, &journal, (lookup.0, wire.clone(), folder), switching);
+    let connections = Box::pin(connections).await?;
+    let deployments = DeploymentContext::new(&integration);
+    if !is_live {
+        check_unused(&journal).await?;
+        first_run::hold_back(&mut integration, |name| connections.is_complete(name));
+    }
+    let lookup = ReferenceResolver(connections.lookup.clone());
+    let startup = Startup {
+        settings,
+        journal,
+        clock,
+        wire,
+        seed,
+        lookup,
+        connections,
+        directory,
+        tasks,
+        is_same_process,
+    };
     let (schedules, notice_plan) =
         (Schedules::new(&integration, &*startup.lookup.0), NoticePlan::of(&integration));
     let mask = integration.catalog.mask();
-    let deployments = DeploymentContext::new(&integration);
     let entrance = startup.open_entrance(port, &integration)?;
     if let Some(twins) = find_twin_senders(&integration, &*startup.lookup.0) {
         return Err(Error::Lacking { lacking: vec![twins] });
@@ -171,6 +195,17 @@ pub(crate) async fn assemble(
     Ok(startup.launch(entrance, entities, operator, background, notice_plan, remembered.number))
 }
 
+/// Refuses `live: false` once the store has records, whose calls would never be made.
+async fn check_unused(journal: &SharedJournal) -> Result<(), Error> {
+    for (kind, _) in journal.definitions().await?.into_keys() {
+        if !BUILTIN.contains(&&*kind) && !journal.heads(&kind, None, 1).await?.is_empty() {
+            let why = "company.yaml has `live: false`, but the store has records already; remove that line, and pause the systems instead";
+            return Err(Error::Lacking { lacking: vec![why.to_owned()] });
+        }
+    }
+    Ok(())
+}
+
 /// Tells the packages since when their settings and roles are on. Returns the note that the store must set, if it has changed.
 async fn add_switch_times(
     integration: &mut Integration,
@@ -195,6 +230,7 @@ struct Startup<'s> {
     wire: Arc<dyn Wire>,
     seed: u64,
     lookup: ReferenceResolver,
+    connections: Arc<ConnectionContext>,
     directory: Option<DataDirectory>,
     tasks: TaskSet,
     /// True if a node ran on the same port before, in this process.
@@ -443,6 +479,7 @@ impl Startup<'_> {
             metrics: entrance.metrics.clone(),
             config_hash,
             deployments,
+            connections: self.connections.clone(),
             files: edges.files,
             protocols: edges.protocols,
             board_counts: entities.board_counts.clone(),

@@ -24,11 +24,17 @@ use super::{OperationsService, store_refusal, to_refusal};
 
 mod approval;
 mod checks;
+mod connection_context;
+mod connection_test;
+mod connections;
 mod edits;
 mod effect;
+mod first_run;
 mod in_force;
+mod job;
 mod proposal;
 
+pub use connection_context::ConnectionContext;
 pub use in_force::DeploymentContext;
 
 /// The name of this action's subject in `rights`.

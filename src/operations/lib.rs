@@ -109,6 +109,8 @@ mod view_trial;
 mod waiting;
 mod watch;
 
+#[doc(hidden)]
+pub use deployment::ConnectionContext;
 pub use deployment::DeploymentContext;
 pub use evidence::{Notary, OWN_KEY};
 pub use finance::BalanceCache;
@@ -156,6 +158,7 @@ pub struct OperationsService {
     pub metrics: Arc<Metrics>,
     pub config_hash: String,
     pub deployments: Arc<DeploymentContext>,
+    pub connections: Arc<ConnectionContext>,
     /// The files of the integration that this node runs.
     pub files: Arc<Files>,
     /// The protocols that other integrations may use.
@@ -644,6 +647,14 @@ impl api::Operate for OperationsService {
     }
 
     fn overviews(&self) -> Option<&dyn api::OperateOverview> {
+        Some(self)
+    }
+
+    fn connections(&self) -> Option<&dyn api::OperateConnections> {
+        Some(self)
+    }
+
+    fn first_run(&self) -> Option<&dyn api::OperateFirstRun> {
         Some(self)
     }
 

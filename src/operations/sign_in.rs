@@ -41,7 +41,12 @@ impl OperationsService {
         if !status.needs_person {
             return None;
         }
-        let entity = EntityId::new(CONNECTION, &status.name).ok()?;
+        self.read_sign_in_of(&status.name).await
+    }
+
+    /// Returns who has signed in to a system that needs a person.
+    pub(super) async fn read_sign_in_of(&self, connector: &str) -> Option<api::SignInStatus> {
+        let entity = EntityId::new(CONNECTION, connector).ok()?;
         Some(match self.router.state(&entity).await {
             Ok(state) => state.as_ref().map_or_else(api::SignInStatus::missing, describe),
             Err(_) => api::SignInStatus { state: "unknown".to_owned(), ..api::SignInStatus::default() },

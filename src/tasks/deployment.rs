@@ -24,6 +24,7 @@ use syncline_base::clock::SharedClock;
 use syncline_base::codec;
 use syncline_base::deliver::{Deliver as _, Priority};
 use syncline_host::DEPLOYMENT;
+use syncline_integration::connections::{self, StoredConnections};
 use syncline_integration::{Files, edits, hash_files, package};
 use syncline_journal::{Error, History, SharedJournal};
 use syncline_routing::{ClusterMembership, Router};
@@ -42,6 +43,9 @@ pub(crate) const KEPT: &str = "deployment/";
 /// The beginning of the hash of edits.
 const EDITED: &str = "edits";
 
+/// The beginning of the hash of connections.
+const CONNECTED: &str = "connections";
+
 /// What is deployed. Each kind has an entity of its own, which the nodes follow alike.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeploymentKind {
@@ -49,29 +53,48 @@ pub enum DeploymentKind {
     Files,
     /// The edits that people have made in the console, which are added to whichever files run.
     Edits,
+    /// The addresses and sealed keys that admins have entered in the console.
+    Connections,
 }
 
 impl DeploymentKind {
     /// Returns the kind that a hash identifies.
     pub fn of(hash: &str) -> Self {
-        if hash.starts_with(EDITED) { Self::Edits } else { Self::Files }
+        match hash {
+            _ if hash.starts_with(EDITED) => Self::Edits,
+            _ if hash.starts_with(CONNECTED) => Self::Connections,
+            _ => Self::Files,
+        }
     }
 
     /// Returns the id of the entity that stores it.
     pub fn entity_id(self) -> EntityId {
-        EntityId::new(DEPLOYMENT, if self == Self::Files { "integration" } else { EDITED })
-            .expect("it is a legal key")
+        let key = match self {
+            Self::Files => "integration",
+            Self::Edits => EDITED,
+            Self::Connections => CONNECTED,
+        };
+        EntityId::new(DEPLOYMENT, key).expect("it is a legal key")
     }
 
     /// Returns the prefix of the notes in which each node reports what it runs.
     fn prefix(self) -> &'static str {
-        if self == Self::Files { KEPT } else { "deployed-edits/" }
+        match self {
+            Self::Files => KEPT,
+            Self::Edits => "deployed-edits/",
+            Self::Connections => "deployed-connections/",
+        }
     }
 }
 
 /// Identifies a list of edits.
 pub fn hash_edits(all: &[ConsoleEdit]) -> String {
     format!("{EDITED}{}", hash_files(&edits::write(all)))
+}
+
+/// Identifies the connections of all systems.
+pub fn hash_connections(all: &StoredConnections) -> String {
+    format!("{CONNECTED}{}", hash_files(&connections::write(all)))
 }
 
 /// Returns the id of the entity that stores the deployed integration.
@@ -158,7 +181,11 @@ pub async fn load_edits(journal: &SharedJournal) -> Result<Vec<ConsoleEdit>, Err
     Ok(edits::read(&files.transpose().map_err(Error::Corrupt)?.unwrap_or_default()))
 }
 
-async fn load_kind(journal: &SharedJournal, kind: DeploymentKind) -> Result<Option<Deployment>, Error> {
+/// Loads the current deployment of a kind. Needs no running host.
+///
+/// # Errors
+/// See [`load`].
+pub async fn load_kind(journal: &SharedJournal, kind: DeploymentKind) -> Result<Option<Deployment>, Error> {
     let entity = kind.entity_id();
     let history = History::rebuild(&entity, &journal.load(&entity).await?);
     let history = history.map_err(|problem| Error::Corrupt(format!("{entity}: {problem}")))?;
@@ -213,7 +240,8 @@ fn read_notes_of(notes: &BTreeMap<String, String>, kind: DeploymentKind) -> BTre
 
 /// Returns true if `node` has run `deployment`.
 pub async fn has_run(journal: &SharedJournal, node: &str, deployment: &Deployment) -> Result<bool, Error> {
-    Ok(read_notes(&journal.notes().await?).get(node).is_some_and(|running| running.seq >= deployment.seq))
+    let running = read_notes_of(&journal.notes().await?, DeploymentKind::of(&deployment.hash));
+    Ok(running.get(node).is_some_and(|running| running.seq >= deployment.seq))
 }
 
 /// Returns true if it is the turn of `node` to run record `seq`: all with a lower name run it. Those that are not up count while `waits`.
@@ -355,7 +383,12 @@ impl DeploymentFollower {
         let body = Body::Command(Command { name: "deployment.refuse".into(), data });
         let id = format!("refuse:{}:{}", deployment.number, self.node);
         loop {
-            let envelope = Envelope::from_schedule(entity_id(), id.clone(), body.clone(), self.clock.now());
+            let envelope = Envelope::from_schedule(
+                DeploymentKind::of(&self.hash).entity_id(),
+                id.clone(),
+                body.clone(),
+                self.clock.now(),
+            );
             match self.router.deliver(envelope, Priority::INSIDE).await {
                 Ok(_) => return,
                 Err(error) => tracing::debug!(%error, "refusal not recorded yet"),

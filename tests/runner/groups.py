@@ -46,6 +46,9 @@ FAKE_ERPS = "not tryton and not odoo"
 GROUPS = {
     "releases": Group("files, stores and interfaces of each release", 2, ("redis",), {"releases": f"{UNITTEST} tests/releases"}),
     "redis": Group("the store in Redis, and one failover", 2, ("redis",)),
+    "connections": Group(
+        "keys from the console, under a policy and in a cluster", 2, ("redis",), {"connections": f"{UNITTEST} tests/connections"}
+    ),
     "real-order": Group(
         "orders from a real Vendure into a real Tryton", 5, ("python", "node"), {"real order": "scripts/real order --short"}
     ),
@@ -174,6 +177,12 @@ GROUPS = {
         5,
         ("python", "node", "browser"),
         {"real bookkeeper": "scripts/systems tests/systems/real/bookkeeper_test.py"},
+    ),
+    "real-setup": Group(
+        "from an empty folder to paid invoices in Chromium, on Vendure and Tryton",
+        8,
+        ("python", "node", "browser"),
+        {"real set-up": "scripts/systems tests/systems/real/setup_test.py"},
     ),
     "real-master-data": Group(
         "customers and items between Odoo and Tryton",

@@ -18,7 +18,8 @@ pub(super) const HEAD: &str = "\
 # The settings and hooks of each are in .packages/NAME/package.yaml.
 ";
 
-const ZONE: &str = "# zone: Europe/Berlin   # in which your days and months end; default: UTC\n";
+pub(in crate::cli) const ZONE: &str =
+    "# zone: Europe/Berlin   # in which your days and months end; default: UTC\n";
 
 const ADAPTATION: &str = r#"    # settings: {remind_after: [14d, 14d]}
     # hooks: {hold_order: "order.total.amount > 10000 ? 'Large order' : null"}

@@ -58,6 +58,11 @@ impl FolderDraft {
         Self { directory: directory.to_owned(), before: files.clone(), files, others, lock, notes, writer }
     }
 
+    /// Begins an integration that is never written.
+    pub(in crate::cli) fn in_memory(files: Files) -> Self {
+        Self::new(Path::new(""), files, None)
+    }
+
     /// Begins an integration in a new or empty directory.
     pub(in crate::cli) fn create(directory: &Path) -> Result<Self, CliError> {
         let used = CliError::input(format!("{} exists already", directory.display()))

@@ -5,11 +5,12 @@ use std::fmt::Write as _;
 use syncline_formats::content::decode_text;
 use syncline_integration::Files;
 use syncline_integration::packages::Expansion;
+use syncline_integration::variables::list_package_variables;
 
 use super::draft::FolderDraft;
 use crate::cli::CliError;
 use crate::cli::output::wrap;
-use crate::shipped::{EnvSetting, list_settings};
+use crate::shipped::EnvSetting;
 
 const EXAMPLE: &str = ".env.example";
 const EXAMPLE_HEAD: &str = "# Copy this file to .env, and fill it in there. Never commit .env.\n";
@@ -18,20 +19,9 @@ const IGNORED: &str = ".gitignore";
 /// Returns the variables of all systems and packages, the required ones first.
 fn list_variables(files: &Files, expansion: &Expansion) -> Vec<EnvSetting> {
     let mut all: Vec<EnvSetting> = Vec::new();
-    for variables in expansion.variables.chunk_by(|one, next| one.instance == next.instance) {
-        let texts =
-            variables.iter().filter_map(|one| Some((one.file.clone(), files.get(&one.file)?.clone())));
-        for setting in list_settings(&texts.collect()) {
-            let Some(variable) = variables.iter().find(|one| one.written == setting.name) else { continue };
-            // An overlay may have replaced it.
-            let is_read = expansion.files.values().any(|text| text.contains(&variable.name));
-            if is_read && all.iter().all(|known| known.name != variable.name) {
-                let package = variable.file.split('/').nth(1).unwrap_or_default();
-                let about = setting
-                    .about
-                    .replace(&format!("/hooks/{package}"), &format!("/hooks/{}", variable.instance));
-                all.push(EnvSetting { name: variable.name.clone(), about, ..setting });
-            }
+    for (_, setting) in list_package_variables(files, expansion) {
+        if all.iter().all(|known| known.name != setting.name) {
+            all.push(setting);
         }
     }
     all.sort_by_key(|setting| !setting.required);

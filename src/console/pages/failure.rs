@@ -72,9 +72,11 @@ pub(super) async fn complete_error_page(
     }
 }
 
-/// Returns true for a form that may be sent again: not that for a token, and none from another site, which would then appear to come from this one.
+/// Returns true for a form that may be sent again: none with a token or a key, and none from another site, which would then appear to come from this one.
 fn is_own_form(parts: &Parts, typed: &Bytes) -> bool {
-    !typed.is_empty() && parts.uri.path() != "/login" && !is_from_another_site(&parts.headers)
+    let has_secrets = parts.uri.path() == "/login"
+        || (parts.uri.path().starts_with("/systems/") && parts.uri.path().ends_with("/connection"));
+    !typed.is_empty() && !has_secrets && !is_from_another_site(&parts.headers)
 }
 
 async fn read_pairs(parts: Parts, typed: Bytes) -> Vec<(String, String)> {

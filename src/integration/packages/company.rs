@@ -91,6 +91,8 @@ impl CompanyFile {
             uses: list_entries(&mut top, "uses").into_iter().map(|one| parse_use(one, &zones)).collect(),
             overlay: Overlay::parse_parts(["connectors", "sources"].map(|key| list_entries(&mut top, key))),
         };
+        // `first_run` reads it from the text, before any package is expanded.
+        top.boolean("live", true);
         top.finish();
         Some(file)
     }

@@ -25,6 +25,7 @@ pub static COMPANY: KeyTable = KeyTable {
     intro: "`company.yaml`, beside the folders. Without [packages](../guides/packages.md) it has only `roles`.",
     keys: &[
         Key::optional("since", "the day or the time from which systems are read. Earlier orders are left out"),
+        Key::optional("live", "`false` until the [go-live in the console](../start/set-up.md): a node reads no orders, and writes nothing"),
         ZONE,
         CURRENCY,
         REGION,

@@ -41,6 +41,14 @@ pub(crate) fn list_served(integration: &Integration, file: &str, text: &str) -> 
     finder.scope.processes
 }
 
+/// Returns the parts that a change of a connector's address or keys affects.
+#[doc(hidden)]
+pub fn find_connector_scope(integration: &Integration, connector: &str) -> ChangeScope {
+    let mut finder = ScopeFinder { both: [integration; 2], scope: ChangeScope::default() };
+    finder.add_connector(connector);
+    finder.scope
+}
+
 fn find_folder(file: &str) -> &str {
     file.split('/').next().unwrap_or_default()
 }

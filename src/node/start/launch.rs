@@ -162,6 +162,12 @@ impl Startup<'_> {
             &hash_edits(&operator.deployments.edits),
             operator.cluster.clone(),
         );
+        let connections =
+            DeploymentFollower::new(sources, node, &self.connections.hash, operator.cluster.clone());
+        if let Some((deployment, why)) = self.connections.refusal.clone() {
+            self.tasks.spawn_cancellable("connection refusal", connections.clone().refuse(deployment, why));
+        }
+        self.tasks.spawn_cancellable("connections", connections.run(wanted.clone()));
         self.tasks.spawn_cancellable("edits", edits.clone().run(wanted));
         self.tasks.spawn_cancellable("answered exceptions", Arc::new(operator.clone()).resume_edited(edits));
         (follower, outdated)

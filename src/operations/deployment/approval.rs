@@ -26,7 +26,7 @@ use syncline_base::clock::seed;
 use syncline_base::deliver::{Deliver as _, Priority};
 use syncline_host::DEPLOYMENT_REVIEW;
 use syncline_integration::review::{compare_texts, list_changed_files};
-use syncline_integration::{edits, package};
+use syncline_integration::{connections, edits, package};
 use syncline_journal::JournalHead;
 use syncline_tasks::deployment::DeploymentKind;
 
@@ -396,7 +396,10 @@ fn to_replacement(review: &StoredReview) -> Replacement {
 fn compare_files(change: &Replacement) -> Result<Vec<ChangedFile>, Refusal> {
     let unpack = |packed| {
         package::unpack(packed)
-            .map(|files| edits::apply(&files, &edits::read(&files)))
+            .map(|files| match DeploymentKind::of(&change.hash) {
+                DeploymentKind::Connections => connections::describe(&files),
+                _ => edits::apply(&files, &edits::read(&files)),
+            })
             .map_err(Refusal::Broken)
     };
     let (old, new) = (unpack(&change.former_files)?, unpack(&change.files)?);

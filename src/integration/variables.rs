@@ -1,9 +1,9 @@
 //! Finds the environment variables that files refer to, and what their opening comments say of them.
 
 use serde::Serialize;
-use syncline_integration::Files;
 
-use super::blocks::{has_content, read_name};
+use crate::Files;
+use crate::packages::Expansion;
 
 /// An environment variable that a user sets.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -40,14 +40,40 @@ pub fn list_settings(files: &Files) -> Vec<EnvSetting> {
     settings
 }
 
+/// Returns the variables of all systems and packages, each with the name of the one that reads it.
+pub fn list_package_variables(files: &Files, expansion: &Expansion) -> Vec<(String, EnvSetting)> {
+    let mut all = Vec::new();
+    for variables in expansion.variables.chunk_by(|one, next| one.instance == next.instance) {
+        let texts =
+            variables.iter().filter_map(|one| Some((one.file.clone(), files.get(&one.file)?.clone())));
+        for setting in list_settings(&texts.collect()) {
+            let Some(variable) = variables.iter().find(|one| one.written == setting.name) else { continue };
+            // An overlay may have replaced it.
+            if expansion.files.values().any(|text| text.contains(&variable.name)) {
+                let package = variable.file.split('/').nth(1).unwrap_or_default();
+                let about = setting
+                    .about
+                    .replace(&format!("/hooks/{package}"), &format!("/hooks/{}", variable.instance));
+                all.push((
+                    variable.instance.clone(),
+                    EnvSetting { name: variable.name.clone(), about, ..setting },
+                ));
+            }
+        }
+    }
+    all
+}
+
 /// Returns the name in each `{ref: "env:NAME", …}`, with the rest of that map; for a map without braces, with its next line.
 fn list_references(text: &str) -> impl Iterator<Item = (&str, &str)> {
-    let lines = text.lines().filter(|line| has_content(line));
+    let lines =
+        text.lines().filter(|line| line.trim_start().chars().next().is_some_and(|first| first != '#'));
     let with_next = lines.clone().zip(lines.skip(1).chain([""]));
     with_next.flat_map(|(line, next)| {
         line.split("ref: ").skip(1).filter_map(move |rest| {
             let rest = rest.trim_start_matches(['"', '\'']).strip_prefix("env:")?;
-            Some((read_name(rest), rest.split_once('}').map_or(next, |(rest, _)| rest)))
+            let name = rest.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_').next()?;
+            Some((name, rest.split_once('}').map_or(next, |(rest, _)| rest)))
         })
     })
 }
