@@ -10,6 +10,8 @@
 //! CLUSTER_KILLS=n     more takeovers in the test that measures them
 //! ```
 
+mod pages;
+
 use std::time::Duration;
 
 use rand::rngs::StdRng;

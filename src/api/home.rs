@@ -33,8 +33,8 @@ pub struct ProcessOutcomes {
     pub process: String,
     /// The records that began today.
     pub begun_today: u64,
-    /// The milestones in order, each with the number of those records that have reached it.
-    pub flow: Vec<(String, u64)>,
+    /// The milestones in order, up to the goal.
+    pub flow: Vec<FlowMilestone>,
     /// The milestone at which a record is done.
     pub goal: String,
     /// The milestone to which times are measured.
@@ -49,6 +49,19 @@ pub struct ProcessOutcomes {
     pub causes: Vec<StopCause>,
     /// The times to [`Self::timed`] in the period, the shortest first.
     pub bands: Vec<TimeBand>,
+}
+
+/// The records that have reached a milestone.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct FlowMilestone {
+    /// Its name.
+    pub name: String,
+    /// Those that began today.
+    pub today: u64,
+    /// Those that reached it in the period.
+    pub reached: u64,
+    /// Number of these that needed no person until then.
+    pub untouched: u64,
 }
 
 /// The records that were done on a day.

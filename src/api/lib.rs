@@ -140,8 +140,8 @@ pub use form::{
 };
 #[doc(hidden)]
 pub use home::{
-    CloseProgress, CountedFigure, CountedQuery, CountedRecords, DayOutcome, FlowChoice, OperateOverview,
-    OutcomeTotals, Outcomes, ProcessOutcomes, StopCause, TimeBand,
+    CloseProgress, CountedFigure, CountedQuery, CountedRecords, DayOutcome, FlowChoice, FlowMilestone,
+    OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, StopCause, TimeBand,
 };
 pub use inbox::{
     CauseGroup, CommentInfo, ConsoleStatus, Inbox, InboxViews, KnownFault, ME, Money, NOBODY, OperateInbox,

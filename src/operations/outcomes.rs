@@ -10,8 +10,8 @@ use syncline_actors::figures::{DurationHistogram, Fact, day_of};
 use syncline_actors::process::{BUILTIN, Process};
 use syncline_actors::time::Timestamp;
 use syncline_api::{
-    CloseProgress, ClusterLoad, CountedQuery, CountedRecords, DayOutcome, FlowChoice, OperateOverview,
-    OutcomeTotals, Outcomes, ProcessOutcomes, Refusal, StopCause, TimeBand,
+    CloseProgress, ClusterLoad, CountedQuery, CountedRecords, DayOutcome, FlowChoice, FlowMilestone,
+    OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, Refusal, StopCause, TimeBand,
 };
 
 use super::figures::describe_cause;
@@ -32,11 +32,10 @@ const BOUNDS: [u64; 12] = [1, 2, 5, 15, 60, 600, 3_600, 14_400, 86_400, 172_800,
 const BOUNDS_USED: usize = 4;
 
 /// The holds of an order, each of which has many reasons.
-const ORDER_HOLDS: [(&str, &str); 4] = [
+const ORDER_HOLDS: [(&str, &str); 3] = [
     ("hold held", "Held by a rule or a credit limit"),
     ("hold refused", "Refused, or a tax or product was missing"),
     ("hold asking", "A question about its documents"),
-    ("hold skipped", "Left out"),
 ];
 
 #[syncline_macros::async_impl]
@@ -193,7 +192,8 @@ fn compute_outcomes(process: &Process, days: &[CountedDay<'_>]) -> ProcessOutcom
     let to_stage = |milestone: String| {
         // Nodes of earlier releases do not say which arrivals are those of older records.
         let count = today.map_or(0, |today| today.count_same_day(&milestone)).min(begun_today);
-        (milestone, count)
+        let OutcomeTotals { done, untouched, .. } = PeriodSums::new(later, &milestone, timed).totals;
+        FlowMilestone { name: milestone, today: count, reached: done, untouched }
     };
     let to_day = |counted: &CountedDay<'_>| {
         let OutcomeTotals { done, untouched, .. } = PeriodSums::new(&[*counted], goal, timed).totals;

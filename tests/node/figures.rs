@@ -48,7 +48,7 @@ pub(super) fn files_with_goal(goal: &str) -> Files {
     files
 }
 
-pub(super) async fn see(node: &Node, message: &str, parcel: &str, weight: &str) {
+async fn see(node: &Node, message: &str, parcel: &str, weight: &str) {
     let body = json!({"type": "seen", "parcel": parcel, "at": "depot", "weight": weight});
     assert_eq!(send(node, message, &body).await, 200);
 }

@@ -5,13 +5,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde_json::json;
 use syncline::api::{ExceptionQuery, InterventionRequest, Principal};
 use syncline::clock::{Clock, SystemClock};
 use syncline::node::Node;
 use syncline_actors::time::Timestamp;
 
 use super::build_node;
-use super::figures::{files_with_goal, see};
+use super::figures::files_with_goal;
 use crate::support::net::client;
 
 /// A clock that runs from noon of a day. No test thus meets a midnight.
@@ -30,6 +31,17 @@ async fn start_on(directory: &Path, day: &str) -> Node {
     let noon = Timestamp::parse(&format!("{day}T12:00:00Z")).unwrap();
     let clock = NoonClock { shift_ms: noon.0 - SystemClock.now().0 };
     build_node(directory, &files_with_goal("")).clock(Arc::new(clock)).start().await
+}
+
+/// Sends an event through the API, since a webhook's signature is too old for a moved clock.
+async fn see(node: &Node, message: &str, parcel: &str, weight: &str) {
+    let subject = format!("parcel/{parcel}");
+    let event = json!({"specversion": "1.0", "id": message, "source": "depot", "type": "parcel.seen", "subject": subject, "data": {"weight": weight}});
+    let ask = client()
+        .post(format!("http://{}/v1/events", node.address()))
+        .header("content-type", "application/cloudevents+json");
+    let answer = ask.body(event.to_string()).send().await.unwrap();
+    assert!(answer.status().is_success(), "{}", answer.text().await.unwrap());
 }
 
 async fn read_page(node: &Node, path: &str) -> (u16, String) {

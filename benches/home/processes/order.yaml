@@ -24,8 +24,8 @@ states:
   booked: {waits_for: [order.shipped], on: {order.shipped: {to: done}}}
   done: {end: completed}
 milestones:
-  booked: {reached_in: [booked]}
-  invoiced: {reached_in: [done]}
+  booked: {reached_in: [booked], counts: Orders booked}
+  invoiced: {reached_in: [done], counts: Orders invoiced}
 goal: invoiced
 close:
   interface: "'erp'"

@@ -17,7 +17,7 @@ pub(super) fn render_as_of(board: &Board) -> Html {
 }
 
 /// Renders the record that has waited longest. The counts do not name one that rests in the archive.
-pub(super) fn render_oldest(state: &StateCountInfo) -> Html {
+fn render_oldest(state: &StateCountInfo) -> Html {
     if state.oldest.is_empty() {
         html! { "an archived record" }
     } else {

@@ -12,6 +12,7 @@ use syncline_base::problem::HttpProblem;
 
 use super::board::format_duration;
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
+use super::locale::Locale;
 use super::records::group_digits;
 use super::visitor::Visitor;
 use super::words::{encode, render_minute, to_words};
@@ -106,10 +107,10 @@ pub(super) fn render_period_links(path: &str, query: &FigureQuery) -> Html {
     let given = all.into_iter().filter_map(|(name, value)| Some(format!("{name}={}", encode(value?))));
     let file = format!("/figures.csv?{}", given.collect::<Vec<_>>().join("&"));
     html! {
-        p.facts {
-            a href=(format!("{path}?week={NOW}")) aria-current=[is_week.then_some("true")] { "This week" }
-            a href=(format!("{path}?month={NOW}")) aria-current=[(!is_week).then_some("true")] { "This month" }
-            a href=(file) { "Download CSV" }
+        p.buttons {
+            a.button.second href=(format!("{path}?week={NOW}")) aria-current=[is_week.then_some("true")] { "This week" }
+            a.button.second href=(format!("{path}?month={NOW}")) aria-current=[(!is_week).then_some("true")] { "This month" }
+            a.button.second href=(file) { "Download CSV" }
         }
     }
 }
@@ -117,8 +118,8 @@ pub(super) fn render_period_links(path: &str, query: &FigureQuery) -> Html {
 pub(super) fn describe_days(report: &FigureReport) -> Html {
     let days = |days: &DayRange| {
         html! {
-            (days.first)
-            @if days.first != days.last { " to " (days.last) }
+            (Locale::current().format_day(&days.first))
+            @if days.first != days.last { " to " (Locale::current().format_day(&days.last)) }
         }
     };
     html! { p.quiet { (days(&report.period)) ", compared with " (days(&report.before)) " (UTC)" } }
@@ -153,10 +154,15 @@ pub(super) fn format_value(unit: FigureUnit, value: Option<&Number>) -> String {
     let Some(value) = value.and_then(Number::as_f64) else { return "–".to_owned() };
     match unit {
         FigureUnit::Count => group_digits(to_whole(value)),
-        FigureUnit::Share => format!("{:.1} %", value * 100.0),
+        FigureUnit::Share => format_share(value),
         FigureUnit::Seconds if value < 10.0 => format!("{value:.1} s"),
         FigureUnit::Seconds => format_duration(to_whole(value)),
     }
+}
+
+/// Writes a share rounded down, so that 100 % means all.
+pub(super) fn format_share(share: f64) -> String {
+    format!("{} %", (share * 1_000.0 + 1e-9).floor() / 10.0)
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "counts and times are positive")]
@@ -301,10 +307,12 @@ mod tests {
         let shown = [
             show(FigureUnit::Count, 1393.0),
             show(FigureUnit::Share, 0.9921),
+            show(FigureUnit::Share, 0.9999),
+            show(FigureUnit::Share, 0.57),
             show(FigureUnit::Seconds, 0.42),
             show(FigureUnit::Seconds, 250.4),
             show(FigureUnit::Share, f64::NAN),
         ];
-        assert_eq!(shown, ["1,393", "99.2 %", "0.4 s", "4 min 10 s", "–"]);
+        assert_eq!(shown, ["1,393", "99.2 %", "99.9 %", "57 %", "0.4 s", "4 min 10 s", "–"]);
     }
 }

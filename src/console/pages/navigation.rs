@@ -44,12 +44,12 @@ const PAGES: &[Entry] = &[
 /// The pages of engineers, which are folded, except for admins.
 const ENGINEERS_PAGES: &[Entry] = &[
     ("/messages", "Messages", "mail"),
-    ("/integrations", "Integrations", "back"),
+    ("/integrations", "Integrations", "receive"),
     ("/sync", "Sync", "sync"),
     ("/drift", "Drift", "alert"),
     ("/deployments", "Deployments", "deploy"),
     ("/cluster", "Cluster", "cluster"),
-    ("/api", "API", "flask"),
+    ("/api", "API", "code"),
 ];
 
 /// Pages that the navigation does not list, each with the entry to which it belongs.

@@ -1,11 +1,14 @@
 //! The page of reports: how each process is doing, and the ways to the audit trail and to evidence.
 
+use std::cmp::Reverse;
+
 use axum::Router;
 use axum::routing::get;
 use maud::{Html, html};
-use syncline_api::{FigureQuery, ProcessFigures, ProcessInfo};
+use serde_json::Number;
+use syncline_api::{FigureQuery, FigureUnit, ProcessFigures, ProcessInfo};
 
-use super::board::{format_duration, render_as_of, render_oldest};
+use super::board::render_as_of;
 use super::figures::{describe_change, describe_days, format_value, process_path, render_period_links};
 use super::icons::icon;
 use super::inbox::format::format_number;
@@ -36,6 +39,10 @@ async fn show(visitor: Visitor, backend: Backend, params: QueryParams) -> Result
     let board = backend.operate.board().await.map_err(to_problem)?;
     let has_runs = backend.operate.reconciliations(1).await.is_ok_and(|runs| !runs.items.is_empty());
     let find_counts = |name: &str| board.processes.iter().find(|counted| counted.process == name);
+    report.processes.retain(|one| {
+        count_activity(one) > 0 || find_counts(&one.process).is_some_and(|counts| counts.open > 0)
+    });
+    report.processes.sort_by_key(|one| Reverse(count_activity(one)));
     let content = html! {
         div.top { div { h1 { "Reports" } (describe_days(&report)) } (render_period_links("/reports", &query)) }
         section.card {
@@ -44,11 +51,11 @@ async fn show(visitor: Visitor, backend: Backend, params: QueryParams) -> Result
                 thead { tr {
                     th scope="col" { "Process" }
                     @for (_, heading) in COLUMNS { th.num scope="col" { (heading) } }
-                    th.num scope="col" { "Followed now" } th.num scope="col" { "Longest in one step" }
+                    th.num scope="col" { "Late now" }
                 } }
                 tbody { @for process in &report.processes { (render_row(process, find_counts(&process.process), &query)) } }
             } }
-            footer { "Syncline follows a record for some time after it is done, because refunds and changes come late." }
+            footer { @if report.processes.is_empty() { "Nothing has happened in these days." } @else { "The page of a process shows where its records are now, and all its figures." } }
         }
         ul.doors {
             (render_door("/activity", "user", "Activity", "Who has decided or changed what"))
@@ -58,6 +65,17 @@ async fn show(visitor: Visitor, backend: Backend, params: QueryParams) -> Result
         }
     };
     Ok(HtmlPage::new("Reports", Some(&visitor), &content))
+}
+
+/// Returns the highest of a process's counts in both periods.
+fn count_activity(process: &ProcessFigures) -> u64 {
+    let counts = process.figures.iter().filter(|figure| figure.unit == FigureUnit::Count);
+    counts
+        .flat_map(|figure| [&figure.value, &figure.before])
+        .flatten()
+        .filter_map(Number::as_u64)
+        .max()
+        .unwrap_or(0)
 }
 
 fn render_row(process: &ProcessFigures, counts: Option<&ProcessInfo>, query: &FigureQuery) -> Html {
@@ -71,11 +89,7 @@ fn render_row(process: &ProcessFigures, counts: Option<&ProcessInfo>, query: &Fi
                 (format_value(figure.unit, figure.value.as_ref()))
                 @if let Some(change) = describe_change(figure) { small { (change) } }
             } } }
-            td.num { @if let Some(counts) = counts.filter(|counts| counts.open > 0) {
-                a.figure href={ "/records?process=" (encode(&process.process)) } { (format_number(counts.open)) }
-                @if counts.late > 0 { small.is-bad { (format_number(counts.late)) " late" } }
-            } @else { "0" } }
-            td.num { @if let Some(state) = counts.and_then(|counts| counts.states.first()) { (format_duration(state.seconds)) small { (render_oldest(state)) } } }
+            td.num { @if let Some(late @ 1..) = counts.map(|counts| counts.late) { span.is-bad { (format_number(late)) } } @else { "0" } }
         }
     }
 }

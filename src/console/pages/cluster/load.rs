@@ -87,7 +87,7 @@ pub(super) fn render_cards(load: &ClusterLoad, store: &StoreInfo) -> Html {
         div.halves {
             section.card {
                 header {
-                    div { h2 { "Messages a second" } p { "From other systems, on all nodes, for up to 40 minutes" } }
+                    div { h2 { "Messages a second" } p { "From other systems, on all nodes" } }
                     (draw_legend(&[("t4", "Processed"), ("te", "Arriving")]))
                 }
                 div.body { (draw_history(&load.history, "Messages a second", &[("other", |point| Some(point.arrived_per_second)), ("", |point| Some(point.processed_per_second))])) }

@@ -28,7 +28,7 @@ pub(super) fn render_card(outcomes: &ProcessOutcomes) -> Html {
         outcomes.flow.iter().enumerate().filter(|(place, _)| *place < STAGES_MAX - 1 || *place == last);
     let stages: Vec<FlowStage<'_>> =
         std::iter::once(FlowStage { milestone: None, count: outcomes.begun_today })
-            .chain(shown.map(|(_, (name, count))| FlowStage { milestone: Some(name), count: *count }))
+            .chain(shown.map(|(_, one)| FlowStage { milestone: Some(&one.name), count: one.today }))
             .collect();
     let plural = pluralize(&outcomes.process);
     html! {

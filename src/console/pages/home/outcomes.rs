@@ -1,12 +1,13 @@
 //! The cards of the outcomes: the share that went through untouched, the stops by cause, and the time taken.
 
 use maud::{Html, html};
-use syncline_api::{CountedFigure, DayOutcome, OutcomeTotals, ProcessOutcomes, TimeBand};
+use syncline_api::{CountedFigure, DayOutcome, FlowMilestone, OutcomeTotals, ProcessOutcomes, TimeBand};
 
 use super::counted::{link_period, name_milestone};
 use crate::pages::board::format_duration;
 use crate::pages::calendar::shorten_day;
 use crate::pages::charts::{Plot, PlotPoint, divide, draw_meter, round_up, to_float};
+use crate::pages::figures::format_share;
 use crate::pages::inbox::format::{capitalize, format_count, format_number, pluralize};
 use crate::pages::words::to_words;
 
@@ -34,11 +35,6 @@ pub(super) fn render_cards(outcomes: &ProcessOutcomes) -> Html {
             section.card { header { h3 { "From received to " (name_milestone(&outcomes.timed)) } } div.body { (render_times(outcomes)) } }
         }
     }
-}
-
-/// Writes a share rounded down, so that 100 % means all.
-fn format_share(share: f64) -> String {
-    format!("{}\u{a0}%", (share * 1_000.0 + 1e-9).floor() / 10.0)
 }
 
 fn format_axis(percent: f64) -> String {
@@ -82,8 +78,34 @@ fn render_untouched(outcomes: &ProcessOutcomes) -> Html {
                 @if touched == 0 { "none needed a person" } @else { a.figure href=(link(true)) { (format_number(touched)) " needed a person" } }
             }
         }
-        (draw_shares(&outcomes.days))
+        @if outcomes.days.iter().filter(|day| day.done > 0).count() > 1 { (draw_shares(&outcomes.days)) } @else { (draw_milestones(outcomes)) }
     }
+}
+
+/// Draws the share up to each milestone. It stands in for the share of each day, of which one is no trend.
+fn draw_milestones(outcomes: &ProcessOutcomes) -> Html {
+    let bars: Vec<(&FlowMilestone, f64)> = outcomes
+        .flow
+        .iter()
+        .filter_map(|one| Some((one, 100.0 * divide(one.untouched, one.reached)?)))
+        .collect();
+    let room = 1.0 / to_float(bars.len() as u64);
+    let plot =
+        Plot { height: HEIGHT, low: 0.0, high: 100.0, write: &|percent| format_share(percent / 100.0) };
+    let ticks: Vec<(f64, String)> = (0..)
+        .zip(&bars)
+        .map(|(place, (one, _))| {
+            ((to_float(place) + 0.5) * room, format!("Until {}", name_milestone(&one.name)))
+        })
+        .collect();
+    let marks = html! {
+        @for ((one, share), (x, name)) in bars.iter().zip(&ticks).filter(|((one, _), _)| one.untouched > 0) {
+            @let link = link_period(outcomes, &CountedFigure::Touched(one.name.clone(), false));
+            @let words = format!("{name}: {}", format_share(share / 100.0));
+            (plot.draw_bar((*x, *share), room.min(0.25), if one.name == outcomes.goal { "t3" } else { "t2" }, (&link, &words)))
+        }
+    };
+    html! { div.under-labels { (plot.draw("The share that was untouched up to each milestone", &ticks, &marks)) } }
 }
 
 /// Draws the share of each day, from the first one with records, but for at least a week.
@@ -135,7 +157,7 @@ fn render_stops(outcomes: &ProcessOutcomes) -> Html {
             }
             small {
                 @if now.stops == 0 { "None of the " (plural) " has stopped" }
-                @else { a.figure href=(link(None)) { (format_count(now.stops, "stop")) } " that a person had to look at" }
+                @else { a.figure href=(link(None)) { (format_count(now.stops, "stop")) } " that needed a person" }
             }
         }
         @if now.stops > 0 {
@@ -176,7 +198,12 @@ fn render_times(outcomes: &ProcessOutcomes) -> Html {
     let shares: Vec<f64> =
         outcomes.bands.iter().map(|band| 100.0 * divide(band.count, all).unwrap_or(0.0)).collect();
     let highest = shares.iter().copied().fold(0.0, f64::max);
-    let plot = Plot { height: HEIGHT, low: 0.0, high: round_up(highest).max(20.0), write: &format_axis };
+    let plot = Plot {
+        height: HEIGHT,
+        low: 0.0,
+        high: round_up(highest * 1.1).clamp(20.0, 100.0),
+        write: &format_axis,
+    };
     let room = 1.0 / to_float(shares.len() as u64);
     let ticks: Vec<(f64, String)> = (0..)
         .zip(&outcomes.bands)
@@ -197,7 +224,7 @@ fn render_times(outcomes: &ProcessOutcomes) -> Html {
                     (render_change(median > before, &format_ms(median.abs_diff(before)), false))
                 }
             }
-            small { "Half are faster, and 9 of 10 take at most " (format_ms(slow)) }
+            small { "Half are faster, 9 of 10 within " (format_ms(slow)) }
         }
         (plot.draw("The share of each length of time", &ticks, &marks))
     }
@@ -206,13 +233,6 @@ fn render_times(outcomes: &ProcessOutcomes) -> Html {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_all_are_a_hundred_per_cent() {
-        let shares = [(1, 1), (9_999, 10_000), (57, 100), (0, 3)]
-            .map(|(part, all)| format_share(divide(part, all).unwrap_or(0.0)));
-        assert_eq!(shares.map(|share| share.replace('\u{a0}', " ")), ["100 %", "99.9 %", "57 %", "0 %"]);
-    }
 
     #[test]
     fn a_band_is_named_by_its_bounds() {

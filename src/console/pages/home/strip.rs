@@ -2,6 +2,7 @@
 
 use maud::{Html, html};
 use syncline_api::{SourceDetails, SystemStatus};
+use syncline_model::builtin::letter::ENTITY;
 
 use crate::pages::icons::icon;
 use crate::pages::inbox::format::format_count;
@@ -79,8 +80,11 @@ fn describe_source(source: &SourceDetails) -> Option<SystemTile<'_>> {
 }
 
 pub(super) fn render_strip(systems: &[SystemStatus], sources: &[SourceDetails]) -> Html {
-    let mut tiles: Vec<SystemTile<'_>> =
-        systems.iter().map(|system| describe_system(system, sources)).collect();
+    let mut tiles: Vec<SystemTile<'_>> = systems
+        .iter()
+        .filter(|system| system.connector.name != ENTITY)
+        .map(|system| describe_system(system, sources))
+        .collect();
     let alone = sources
         .iter()
         .filter(|source| !systems.iter().any(|system| belongs_to(source, &system.connector.name)));

@@ -27,13 +27,12 @@ pub(crate) fn page(answer: &Answer, status: u16, holds: &[&str]) {
 }
 
 #[tokio::test]
-async fn processes_are_shown_with_what_is_late_and_what_waits_longest() {
+async fn reports_show_how_each_process_is_doing_and_what_is_late() {
     let answer = open().get("/reports").await;
     let holds = [
         "<a href=\"/processes/order\">Order to cash</a>",
         "1,393<small>+4 %</small>",
-        "href=\"/records?process=order\">3</a><small class=\"is-bad\">1 late</small>",
-        "3 d 3 h<small><a href=\"/entities/order/SO-1001\"",
+        "<span class=\"is-bad\">1</span>",
         "without data from c, which did not answer",
         "href=\"/evidence\"",
         "href=\"/slo\"",
