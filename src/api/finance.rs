@@ -50,7 +50,8 @@ pub struct MappingOffer {
     pub choices: Vec<MappingChoice>,
 }
 
-/// A row or a file that a person has added in the console. It is kept beside the integration's files, which win if they have it too.
+/// A row or a file that a person has added in the console, or a row that they have changed or removed. It is kept beside the
+/// integration's files. These win if they have the new row too, or no longer have the cells that it replaces.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct ConsoleEdit {
@@ -60,7 +61,8 @@ pub struct ConsoleEdit {
     pub key: BTreeMap<String, String>,
     /// The other cells.
     pub cells: BTreeMap<String, String>,
-    /// The text of a file that is no table.
+    /// The text of a file that is no table. For a row that is changed or removed: the cells that it replaces, as a JSON object. A
+    /// removal has no `cells`.
     pub text: String,
     /// What the exceptions say that wait for it.
     pub answers: String,
@@ -71,7 +73,7 @@ pub struct ConsoleEdit {
 }
 
 impl ConsoleEdit {
-    /// Returns what it adds, for people.
+    /// Returns what it does, for engineers.
     pub fn describe(&self) -> String {
         let list = |cells: &BTreeMap<String, String>| {
             let filled = cells.iter().filter(|(_, cell)| !cell.is_empty());
@@ -79,6 +81,21 @@ impl ConsoleEdit {
         };
         if self.key.is_empty() {
             self.file.clone()
+        } else if let Ok(former) = serde_json::from_str(&self.text) {
+            let or_nothing = |cells| {
+                Some(list(cells)).filter(|text| !text.is_empty()).unwrap_or_else(|| "nothing".to_owned())
+            };
+            if self.cells.is_empty() {
+                format!("{}: {} is removed, and had {}", self.file, list(&self.key), or_nothing(&former))
+            } else {
+                format!(
+                    "{}: {} has {} instead of {}",
+                    self.file,
+                    list(&self.key),
+                    or_nothing(&self.cells),
+                    or_nothing(&former)
+                )
+            }
         } else {
             format!("{}: {} has {}", self.file, list(&self.key), list(&self.cells))
         }

@@ -57,6 +57,8 @@ pub struct LookupTable {
     pub values: Vec<LookupColumn>,
     /// Its rows, or some of them. Those that need attention are always among them.
     pub rows: Vec<LookupRow>,
+    /// The beginning of the key of a new row, to which a person adds a provider or a currency; empty if the key is free.
+    pub key_prefix: String,
     /// The number of all rows that fit the query.
     pub total: usize,
 }
@@ -95,6 +97,12 @@ pub struct LookupRow {
     pub label: String,
     /// Its other cells, with the draft's changes. Empty ones are absent.
     pub cells: RowCells,
+    /// The value that the draft replaces in its first value column.
+    pub former: String,
+    /// What a setting means; may be empty.
+    pub note: String,
+    /// False for a row that a package always reads.
+    pub is_removable: bool,
     /// Its state.
     pub state: RowState,
     /// The key in [`SystemTables::lists`] of the values for its first value column; empty if it has no list.
@@ -125,6 +133,17 @@ pub struct RowEdit {
     pub before: String,
     /// Its new value; empty if it has none.
     pub after: String,
+}
+
+impl std::fmt::Display for RowEdit {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { title, before, after } = self;
+        match (before.is_empty(), after.is_empty()) {
+            (true, _) => write!(f, "{title}: {after}"),
+            (false, true) => write!(f, "{title}: no longer {before}"),
+            (false, false) => write!(f, "{title}: {after} instead of {before}"),
+        }
+    }
 }
 
 /// The rows that a person has saved at once.

@@ -43,13 +43,13 @@ mod record;
 mod records;
 mod reports;
 mod search;
-mod setup;
 mod sign_in;
 mod sign_on;
 mod spreadsheet;
 mod start;
 mod statements;
 mod sync;
+mod system;
 mod systems;
 mod titles;
 mod version_offer;
@@ -113,7 +113,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(copies::routes())
         .merge(mappings::routes())
         .merge(receivables::routes())
-        .merge(setup::routes())
+        .merge(system::routes())
         .merge(debug::routes())
         .merge(connection::routes())
         .merge(start::routes())
@@ -173,6 +173,7 @@ async fn serve_style() -> impl IntoResponse {
             include_str!("console.css"),
             include_str!("cards.css"),
             include_str!("finance.css"),
+            include_str!("pages/system/system.css"),
             include_str!("pages/debug/debug.css"),
             include_str!("pages/start/start.css"),
             include_str!("pages/close/report.css")
@@ -210,11 +211,7 @@ async fn show_exception(
     let open = entity.exceptions.iter().find(|open| open.id == exception);
     let open = open
         .ok_or_else(|| HttpProblem::not_found(format!("{exception} is not open: it has been dealt with")))?;
-    let mapping = mappings::render_offer(&visitor, &backend, &exception).await;
-    let newest =
-        version_offer::render_offer(&*backend.operate, (&visitor.who, visitor.may_decide), Some(open), "")
-            .await;
-    let offer = html! { (mapping) (newest) };
+    let offer = mappings::render_offers(&visitor, &backend, Some(open), "").await;
     let content =
         decide::render_page(&entity, (open, &offer), visitor.may_decide, (&SubmittedValues::default(), None));
     Ok(HtmlPage::new(&open.summary, Some(&visitor), &content))
@@ -313,9 +310,7 @@ async fn show_entity(
     let shown = (&overview, &timeline);
     let stopping =
         overview.entity.exceptions.iter().min_by_key(|open| (open.class != "mapping", open.class == "late"));
-    let offer =
-        version_offer::render_offer(&*backend.operate, (&visitor.who, visitor.may_decide), stopping, "")
-            .await;
+    let offer = mappings::render_offers(&visitor, &backend, stopping, "").await;
     let page = entity::render_page(
         (&backend, &id),
         shown,

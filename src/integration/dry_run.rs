@@ -1,7 +1,7 @@
 //! A node without a store, whose connectors only read. It polls a source, and runs the real mappings, processes and steps on what it
 //! finds, up to the first write of each record. It prints nothing.
 //!
-//! `connectors check`, the preview of a go-live and the replay of a sample all use it. Every request leaves through
+//! `connectors check`, the preview of a go-live, the trial of a table and the replay of a sample all use it. Every request leaves through
 //! `DryRun::exchange`, which is never reached by an operation that may write.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -26,12 +26,14 @@ mod graphql;
 mod plan;
 mod requests;
 pub(crate) mod sample;
+mod trial;
 mod unread;
 
 pub use description::{DESCRIBE_OBJECT, DescriptionReport, FieldMisuse};
 pub use documents::{DOCUMENTS_MAX, RecentDocuments};
 pub use plan::{DocumentEnd, DocumentPlan, DocumentStop, FollowedMessages};
 pub use sample::{SAMPLE, SAMPLE_HEAD, SavedSample};
+pub use trial::{DraftTrial, NodeReader, OrderScript, REPORTED};
 pub use unread::UnreadMember;
 
 /// The year to which [`backdate`] moves the go-live. It is a leap year, so every day exists in it.
@@ -47,8 +49,9 @@ pub struct DryRun<'a, L = ReferenceLookup> {
     advice: PackageAdvice,
     /// The time of every decision.
     now: Timestamp,
-    /// `None` in a replay, which takes its answers from `script`.
+    /// `None` within a node, and in a replay, which takes its answers from `script`.
     session: Option<TrialSession<'a, L>>,
+    node: Option<NodeReader<'a>>,
     script: VecDeque<SampledAnswer>,
     /// The answers since the current document began.
     answers: Vec<SampledAnswer>,
@@ -126,6 +129,7 @@ impl<'a, L: Fn(&str) -> Option<String>> DryRun<'a, L> {
             advice: PackageAdvice::new(integration),
             now,
             session: None,
+            node: None,
             script: VecDeque::new(),
             answers: Vec::new(),
             known: BTreeMap::new(),
@@ -193,7 +197,7 @@ impl<'a, L: Fn(&str) -> Option<String>> DryRun<'a, L> {
         }
         let request = format!("{name} {}", call.input.to_json());
         let result = match (&self.session, self.known.get(&request)) {
-            (None, _) => {
+            (None, _) if self.node.is_none() => {
                 let missing = || CallStop::Unreachable(format!("the sample has no answer to `{name}`"));
                 self.script.pop_front_if(|next| next.call == name).ok_or_else(missing)?.result
             }
@@ -216,6 +220,9 @@ impl<'a, L: Fn(&str) -> Option<String>> DryRun<'a, L> {
         assert!(call.operation.is_read, "a dry run never writes");
         if let Some(why) = self.unreachable.get(&call.connector) {
             return Err(CallStop::Unreachable(why.clone()));
+        }
+        if let Some(NodeReader(read)) = self.node {
+            return read(call).map_err(CallStop::Unreachable);
         }
         let session = self.session.as_mut().expect("a replay polls no source");
         let mut answer = pin!(session.run(call));

@@ -1,14 +1,18 @@
 //! The edits that people make in the console. They are stored apart from the files and added to whichever files run, so that no
 //! deployment of files loses them, and the files keep their hash.
+//!
+//! A changed row is stored in the members that release 0.4 knows. A node of that release would drop others, compute another hash of
+//! the edits, and restart for ever.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_api::ConsoleEdit;
-use syncline_formats::TableStart;
-use syncline_formats::rows::{RowFormat, RowSplitter, simplify_name};
+use syncline_api::{ConsoleEdit, RowCells};
 
+use self::text::TableText;
 use crate::{Files, Integration, hash_files};
+
+mod text;
 
 /// The name under which edits travel with files.
 pub const EDITS: &str = "edits.json";
@@ -23,22 +27,45 @@ pub fn write(edits: &[ConsoleEdit]) -> Files {
     Files::from([(EDITS.to_owned(), serde_json::to_string(edits).expect("texts are written as JSON"))])
 }
 
-/// Returns the files with the edits in them. What the files have already is left as it is.
+/// Returns the files with the edits in them. A row that the files have already, or have changed since, is left as it is.
 pub fn apply(files: &Files, edits: &[ConsoleEdit]) -> Files {
-    let mut files = files.clone();
+    let (mut files, mut tables) = (files.clone(), BTreeMap::new());
     files.remove(EDITS);
     for edit in edits {
         if edit.key.is_empty() {
             files.entry(edit.file.clone()).or_insert_with(|| edit.text.clone());
-        } else {
-            add_row(files.entry(edit.file.clone()).or_default(), edit);
+        } else if edit.text.is_empty() || files.contains_key(&edit.file) {
+            let text = files.entry(edit.file.clone()).or_default();
+            if let Some(table) = tables.entry(&edit.file).or_insert_with(|| TableText::split(text, edit)) {
+                table.apply(edit);
+            }
         }
     }
+    files.extend(tables.into_iter().filter_map(|(file, table)| Some((file.clone(), table?.into_text()))));
     files
 }
 
+/// Returns the cells that an edit replaces; `None` if it adds something.
+pub(crate) fn read_former(edit: &ConsoleEdit) -> Option<RowCells> {
+    serde_json::from_str(&edit.text).ok().filter(|_| !edit.key.is_empty())
+}
+
+/// Returns true if an edit changes or removes a cell that had a value.
+#[doc(hidden)]
+pub fn replaces_value(edit: &ConsoleEdit) -> bool {
+    read_former(edit).is_some_and(|former| former.values().any(|cell| !cell.is_empty()))
+}
+
+pub(crate) fn write_former(cells: &RowCells) -> String {
+    serde_json::to_string(cells).expect("texts are written as JSON")
+}
+
+pub(crate) fn is_removal(edit: &ConsoleEdit) -> bool {
+    edit.cells.is_empty() && read_former(edit).is_some()
+}
+
 /// Returns a cell without what a spreadsheet changes: `19,00 %` is `19`.
-fn fold_cell(cell: &str) -> String {
+pub(crate) fn fold_cell(cell: &str) -> String {
     let text = cell.trim().to_lowercase();
     let number = text.trim_end_matches(['%', ' ']).replace(',', ".");
     match number.split_once('.') {
@@ -46,44 +73,6 @@ fn fold_cell(cell: &str) -> String {
         Some(_) => number.trim_end_matches('0').trim_end_matches('.').to_owned(),
         None => number,
     }
-}
-
-fn add_row(table: &mut String, edit: &ConsoleEdit) {
-    let cells: BTreeMap<String, &String> =
-        edit.key.iter().chain(&edit.cells).map(|(name, cell)| (simplify_name(name), cell)).collect();
-    if table.trim().is_empty() {
-        *table = edit.key.keys().chain(edit.cells.keys()).map(String::as_str).collect::<Vec<_>>().join(",");
-    }
-    let Some(start) = TableStart::find(table.as_bytes(), true, None, 0) else { return };
-    let mut rows = RowSplitter::new(RowFormat::Csv { delimiter: start.delimiter }, 1);
-    rows.push(&table.as_bytes()[start.offset..]);
-    rows.end();
-    let mut rows = std::iter::from_fn(|| rows.next_row().ok().flatten())
-        .map(|row| row.cells.into_iter().map(Option::unwrap_or_default).collect::<Vec<_>>());
-    let names: Vec<String> = rows.next().unwrap_or_default().iter().map(|name| simplify_name(name)).collect();
-    let has_key = |row: Vec<String>| {
-        let get = |column: &str| {
-            row.get(names.iter().position(|name| *name == simplify_name(column))?).map(|cell| fold_cell(cell))
-        };
-        edit.key.iter().all(|(column, cell)| get(column).unwrap_or_default() == fold_cell(cell))
-    };
-    // Without one of its columns, the row would say something else.
-    if rows.any(has_key) || cells.iter().any(|(name, cell)| !cell.is_empty() && !names.contains(name)) {
-        return;
-    }
-    let quote = |name: &String| {
-        cells
-            .get(name)
-            .filter(|cell| !cell.is_empty())
-            .map(|cell| format!("\"{}\"", cell.replace('"', "\"\"")))
-    };
-    let row: Vec<String> = names.iter().map(|name| quote(name).unwrap_or_default()).collect();
-    let end = if table.contains("\r\n") { "\r\n" } else { "\n" };
-    *table = format!(
-        "{}{end}{}{end}",
-        table.trim_end_matches(['\r', '\n']),
-        row.join(&char::from(start.delimiter).to_string())
-    );
 }
 
 impl Integration {

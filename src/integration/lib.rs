@@ -60,6 +60,8 @@ pub mod review;
 mod saved;
 pub mod suite;
 #[doc(hidden)]
+pub mod tables;
+#[doc(hidden)]
 pub mod variables;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};

@@ -33,6 +33,8 @@ mod first_run;
 mod in_force;
 mod job;
 mod proposal;
+mod tables;
+mod trial;
 
 pub use connection_context::ConnectionContext;
 pub use in_force::DeploymentContext;

@@ -634,6 +634,10 @@ impl api::Operate for OperationsService {
         Some(self)
     }
 
+    fn tables(&self) -> Option<&dyn api::OperateTables> {
+        Some(self)
+    }
+
     fn deployments(&self) -> Option<&dyn api::OperateDeployments> {
         Some(self)
     }

@@ -29,6 +29,11 @@ async function upload(file) {
   await button('Preview').click();
 }
 
+async function openSystem(name) {
+  await open('Systems');
+  await page.getByRole('main').getByRole('link', { name, exact: true }).click();
+}
+
 async function act(invoice, action, fill) {
   await page.goto(`${given.home}/entities/invoice/${invoice}`);
   await page.getByRole('link', { name: `${action}…` }).click();
@@ -40,9 +45,8 @@ async function act(invoice, action, fill) {
 const steps = {
   async fetch() {
     assert.equal(await menu.getByRole('link').filter({ visible: true }).count(), 9 + 1, 'and the account');
-    await open('Set-up');
-    await button('Check Tryton').click();
-    await see('It has all that Syncline checks for');
+    await steps.check();
+    await openSystem('Vendure');
     await page.getByLabel('Order number').fill(given.number);
     await button('Fetch').click();
     await see('Orders: 1 new or changed');
@@ -54,11 +58,49 @@ const steps = {
   },
 
   async map() {
-    await page.goto(`${given.home}/exceptions/${given.exception.replace('#', '/')}`);
+    await open('Inbox');
+    await page.getByRole('main').getByRole('link', { name: given.number }).first().click();
     await page.getByLabel(given.question).selectOption(given.answer);
     await inspect('mapping');
     await button('Save and go on').click();
     await see('All records that wait for this go on');
+  },
+
+  async find() {
+    await openSystem('Tryton');
+    await button('Check the set-up').click();
+    await see('not exactly one sales tax named VAT 19%');
+    await see('2 records wait for it');
+    await inspect('tables');
+    assert.doesNotMatch(await page.getByRole('main').innerText(), /\.csv|\.yaml|`/);
+    await open('Inbox');
+    await page.getByRole('main').getByRole('link', { name: given.number }).first().click();
+    await page.getByLabel('Choose a tax for Germany, 19 %').waitFor();
+  },
+
+  async check() {
+    await openSystem('Tryton');
+    await button('Check the set-up').click();
+    await see('It has all that Syncline checks for');
+  },
+
+  async order() {
+    await openSystem('Vendure');
+    await page.getByLabel('Order number').fill(given.number);
+    await button('Fetch').click();
+    await see('Orders: 1 new or changed');
+  },
+
+  // Chooses a value or presses a button on a system's page, and saves that if the step names a button for it.
+  async edit() {
+    await openSystem(given.system);
+    if (given.row) await page.getByLabel(given.row, { exact: true }).selectOption(given.value);
+    await button(given.press ?? 'Try the changes').click();
+    for (const text of given.shows) await see(text);
+    await inspect(`trial-${given.system}`);
+    if (!given.save) return;
+    await button(given.save).click();
+    await see('It holds within a few seconds');
   },
 
   async upload() {

@@ -119,10 +119,10 @@ await play({
 
   async 'a system is paused for an hour, and everybody sees it'({ office, page }) {
     await navigate(page, 'Systems');
-    const pause = page.locator('details.act', { hasText: 'Pause', has: page.locator('input[value=accounts]') });
-    await pause.locator('summary').click();
-    await pause.getByLabel('Reason').fill('stocktaking');
-    await pause.getByRole('button', { name: 'Pause' }).click();
+    await page.getByRole('link', { name: 'Simulated ERP' }).click();
+    await page.getByRole('button', { name: 'Pause', exact: true }).click();
+    await page.getByLabel('Reason').fill('stocktaking');
+    await page.getByRole('button', { name: 'Pause it' }).click();
     await page.getByRole('main').getByText('stocktaking').first().waitFor();
     const { items } = await office.api('connectors');
     assert.equal(items.find(({ name }) => name === 'accounts').paused, true);

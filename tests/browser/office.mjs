@@ -131,8 +131,8 @@ export class Office {
     return until(`${id} is ${wanted}`, () => this.api(`entities/${id}`).then((entity) => passes(entity) && entity, () => false));
   }
 
-  // Saves an order of lamps in the shop, and returns its id. It is shipped unless `facts` of its report say otherwise. The ERP knows the
-  // tax of 19 % only for DE, and an order above 10,000 is held.
+  // Saves an order of lamps in the shop, and returns its id. It is shipped unless `facts` of its report say otherwise. The table of
+  // taxes has 19 % only for DE, and an order above 10,000 is held.
   async order({ number = 1001 + this.#orders++, lamps = 1, currency = 'EUR', customer = `Company ${number}`, country = 'DE', ...facts } = {}) {
     const [unit_price, net, tax, total] = [100, 100 * lamps, 19 * lamps, 119 * lamps].map((amount) => `${amount.toFixed(2)} ${currency}`);
     const order = {

@@ -33,9 +33,10 @@ async fn keep(
     Form(ask): Form<KeepCallsRequest>,
 ) -> Result<Redirect, ErrorPage> {
     find_calls(&backend)?.keep_calls(&visitor.who, &ask).await.map_err(to_problem)?;
-    Ok(Redirect::to(
-        &ask.record.map_or_else(|| "/systems".to_owned(), |id| format!("{}/debug#calls", entity_path(&id))),
-    ))
+    Ok(Redirect::to(&ask.record.map_or_else(
+        || super::systems::system_path(&ask.connector.clone().unwrap_or_default()),
+        |id| format!("{}/debug#calls", entity_path(&id)),
+    )))
 }
 
 /// Shows the timeline with personal data, on a page of its own that no link leads to.

@@ -114,13 +114,7 @@ async fn show_inbox(
     let (address, names) = (to_address(&query), load_names(&backend, &inbox).await);
     let exception =
         opened.iter().flat_map(|entity| &entity.exceptions).find(|one| Some(&one.id) == open.as_ref());
-    let offer = super::version_offer::render_offer(
-        &*backend.operate,
-        (&visitor.who, visitor.may_decide),
-        exception,
-        &address,
-    )
-    .await;
+    let offer = super::mappings::render_offers(&visitor, &backend, exception, &address).await;
     let content = html! {
         link rel="stylesheet" href="/inbox.css";
         script src="/inbox.js" defer {}

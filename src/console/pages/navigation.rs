@@ -183,7 +183,7 @@ fn render_stopped(connector: &ConnectorInfo) -> Html {
                 }
                 @if let Some(count @ 1..) = connector.waiting { " · " (format_count(count, "request")) " queued" }
             }
-            a href="/systems" { "View" }
+            a href=(super::systems::system_path(&connector.name)) { "View" }
         }
     }
 }

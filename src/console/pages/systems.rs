@@ -1,4 +1,4 @@
-//! The page of the systems that Syncline calls: their state (failing ones first), their queues, and forms to pause them.
+//! The list of the systems that Syncline calls, failing ones first; their state, which each system's page has too; and pausing them.
 
 use std::collections::BTreeMap;
 
@@ -7,18 +7,20 @@ use axum::response::Redirect;
 use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{
-    ApiEndInfo, ConnectorInfo, DailyBudgetInfo, PauseRequest, PermissionRequest, PollState, Principal,
-    SignInStatus, SourceDetails, SystemStatus,
+    ApiEndInfo, ConnectorInfo, DailyBudgetInfo, LookupKind, PauseRequest, PermissionRequest, PollState,
+    Principal, SignInStatus, SourceDetails, SystemStatus,
 };
+use syncline_base::config::Role;
 use syncline_base::problem::HttpProblem;
 use syncline_model::builtin::CONNECTION;
 use syncline_model::builtin::letter::ENTITY;
 
 use super::deployments::render_text;
+use super::icons::icon;
 use super::layout::{ErrorPage, HtmlPage};
 use super::records::group_digits;
 use super::visitor::{Decider, Visitor};
-use super::words::render_minute;
+use super::words::{encode, render_minute};
 use crate::Backend;
 use crate::extractors::QueryParams;
 use crate::operations::{check_reason, to_problem};
@@ -99,34 +101,62 @@ impl Health {
 
 /// The visitor's permissions for a system.
 #[derive(Debug, Clone, Copy, Default)]
-struct SystemRights {
-    pause: bool,
+pub(super) struct SystemRights {
+    pub(super) pause: bool,
     connect: bool,
+    /// To have its successful calls kept.
+    pub(super) keep: bool,
 }
 
-/// Shows the page of systems (`GET /systems`).
+pub(super) fn system_path(connector: &str) -> String {
+    format!("/systems/{}", encode(connector))
+}
+
+/// Returns true for the program's own connectors, which are no systems to finance.
+fn is_built_in(connector: &ConnectorInfo) -> bool {
+    [ENTITY, CONNECTION].contains(&&*connector.name)
+}
+
+pub(super) async fn find_rights(
+    backend: &Backend,
+    visitor: &Visitor,
+    connector: &ConnectorInfo,
+) -> Result<SystemRights, HttpProblem> {
+    let pause = visitor.may_decide && is_allowed(backend, &visitor.who, "pause", connector).await?;
+    let connect = visitor.may_decide
+        && connector.sign_in.is_some()
+        && is_allowed(backend, &visitor.who, "connect", connector).await?;
+    Ok(SystemRights {
+        pause,
+        connect,
+        keep: pause && visitor.who.1.role == Role::Admin && !is_built_in(connector),
+    })
+}
+
+/// Returns a system's icon, and what it is to the company.
+pub(super) fn describe_purpose(backend: &Backend, connector: &str) -> (&'static str, &'static str) {
+    let tables = backend.operate.tables().map_or_default(|tables| tables.list_tables());
+    let shops = backend.operate.finance().map_or_default(|finance| finance.list_fetchable_sources());
+    if tables
+        .iter()
+        .any(|table| table.kind == LookupKind::Products && table.systems.iter().any(|own| own == connector))
+    {
+        ("ledger", "Your ERP. Orders, invoices and payments are booked here.")
+    } else if shops.iter().any(|(name, _)| name == connector) {
+        ("shop", "Your shop. Orders come from here.")
+    } else {
+        ("plug", "")
+    }
+}
+
+/// Shows the list of systems (`GET /systems`).
 pub(super) async fn show_systems(
     visitor: Visitor,
     backend: Backend,
     params: QueryParams,
 ) -> Result<HtmlPage, ErrorPage> {
     params.finish("none")?;
-    let mut systems = backend.operate.list_systems().await.map_err(to_problem)?.items;
-    systems.sort_by_cached_key(|one| {
-        (Health::of(&one.connector), one.api_end.is_none(), one.connector.title.clone())
-    });
-    let mut rights = BTreeMap::new();
-    for SystemStatus { connector, .. } in systems.iter().filter(|_| visitor.may_decide) {
-        let of = SystemRights {
-            pause: is_allowed(&backend, &visitor.who, "pause", connector).await?,
-            connect: connector.sign_in.is_some()
-                && is_allowed(&backend, &visitor.who, "connect", connector).await?,
-        };
-        rights.insert(connector.name.as_str(), of);
-    }
-    // The page is also for days on which a part of the cluster does not answer.
-    let sources = backend.operate.sources().await.map_or_default(|page| page.items);
-    Ok(HtmlPage::new("Systems", Some(&visitor), &render_page(&systems, &rights, &sources)))
+    render_list(&visitor, &backend, &Html::default()).await
 }
 
 async fn is_allowed(
@@ -180,73 +210,122 @@ pub(super) async fn resume(
     Ok(redirect_after_change(&connector))
 }
 
-/// Leads to the systems, or to the approvals if a second person must approve first.
+/// Leads to the system, or to the approvals if a second person must approve first.
 fn redirect_after_change(connector: &ConnectorInfo) -> Redirect {
-    Redirect::to(if connector.approval.is_some() { "/approvals" } else { "/systems" })
+    Redirect::to(&if connector.approval.is_some() {
+        "/approvals".to_owned()
+    } else {
+        system_path(&connector.name)
+    })
 }
 
-fn render_page(
-    systems: &[SystemStatus],
-    rights: &BTreeMap<&str, SystemRights>,
-    sources: &[SourceDetails],
-) -> Html {
-    let mut counts = BTreeMap::<Health, usize>::new();
-    for system in systems {
+/// Renders the list, with `news` above it.
+pub(super) async fn render_list(
+    visitor: &Visitor,
+    backend: &Backend,
+    news: &Html,
+) -> Result<HtmlPage, ErrorPage> {
+    let is_admin = visitor.who.1.role == Role::Admin;
+    let mut systems = backend.operate.list_systems().await.map_err(to_problem)?.items;
+    systems.retain(|one| {
+        is_admin || !is_built_in(&one.connector) || Health::of(&one.connector) != Health::Working
+    });
+    systems.sort_by_cached_key(|SystemStatus { connector, api_end, .. }| {
+        let is_other = describe_purpose(backend, &connector.name).1.is_empty();
+        (Health::of(connector), api_end.is_none(), is_built_in(connector), is_other, connector.title.clone())
+    });
+    // The page is also for days on which a part of the cluster does not answer.
+    let sources = backend.operate.sources().await.map_or_default(|page| page.items);
+    let (mut counts, mut items) = (BTreeMap::<Health, usize>::new(), Vec::new());
+    for system in &systems {
         *counts.entry(Health::of(&system.connector)).or_default() += 1;
+        let state = render_state(visitor, system, find_rights(backend, visitor, &system.connector).await?);
+        items.push(render_item(backend, system, &state, if visitor.may_decide { &sources } else { &[] }));
     }
     let counts = counts.iter().map(|(health, count)| format!("{count} {}", health.label().to_lowercase()));
-    html! {
-        div.top { h1 { "Systems" } p.quiet { (counts.collect::<Vec<_>>().join(" · ")) } }
-        p { "Calls to a system that is paused, does not respond or refuses our key wait, and continue by themselves." }
-        @if systems.is_empty() { p.empty { "This integration calls no system." } }
-        @for system in systems {
-            (render_system(system, rights.get(&*system.connector.name).copied().unwrap_or_default(), sources))
+    let layouts = match backend.operate.finance().filter(|_| is_admin) {
+        Some(finance) => super::mappings::render_layouts(finance).await,
+        None => Html::default(),
+    };
+    let content = html! {
+        div.top { div { h1 { "Systems" } p { (counts.collect::<Vec<_>>().join(" · ")) } } }
+        (news)
+        @if systems.is_empty() { p.empty { "No system is connected." } } @else {
+            div.card {
+                ul.systems { @for item in &items { (item) } }
+                footer { "While a system is paused or does not answer, its work waits, and then goes on by itself." }
+            }
         }
-    }
+        (layouts)
+    };
+    Ok(HtmlPage::new("Systems", Some(visitor), &content))
 }
 
-fn render_system<'s>(system: &SystemStatus, rights: SystemRights, sources: &'s [SourceDetails]) -> Html {
+pub(super) fn render_health(system: &SystemStatus) -> Html {
+    let health = Health::of(&system.connector);
+    html! { span class=(health.css_class()) { (health.label()) } @if system.api_end.is_some() { " " span class="pill warn" { "API ends" } } }
+}
+
+fn render_item<'s>(
+    backend: &Backend,
+    system: &SystemStatus,
+    state: &Html,
+    sources: &'s [SourceDetails],
+) -> Html {
     let connector = &system.connector;
-    let (health, is_built_in) = (Health::of(connector), [ENTITY, CONNECTION].contains(&&*connector.name));
+    let (picture, purpose) = describe_purpose(backend, &connector.name);
+    let mut tables = backend.operate.tables().map_or_default(|tables| tables.list_tables());
+    tables.retain(|table| table.systems.contains(&connector.name));
+    tables.sort_by_key(|table| table.kind);
+    let titles: Vec<_> = tables.iter().map(|table| table.title.to_lowercase()).collect();
     let queue = |source: &'s SourceDetails| Some((source, source.poll.as_ref()?));
     let is_here = |(_, poll): &(&SourceDetails, &PollState)| poll.broker.as_ref() == Some(&connector.name);
     html! {
-        article {
-            h2.first { (connector.title) " " span class=(health.css_class()) { (health.label()) }
-                @if system.api_end.is_some() { " " span class="pill warn" { "API ends" } }
+        li {
+            span.tile { (icon(picture)) }
+            div {
+                h2 { a href=(system_path(&connector.name)) { (connector.title) } (render_health(system)) }
+                @if !purpose.is_empty() || !titles.is_empty() { p { (purpose) @if !titles.is_empty() { " Its tables: " (titles.join(", ")) "." } } }
+                (state)
+                @for (source, poll) in sources.iter().filter_map(queue).filter(is_here) { (render_waiting_messages(source, poll)) }
             }
-            p.facts {
-                span { (describe_backlog(connector)) }
-                @if let Some(patient) = connector.patient.filter(|patient| *patient > 0) { span { (group_digits(patient)) " of them not urgent" } }
-                @if let Some(oldest) = connector.oldest.as_ref().filter(|_| connector.waiting != Some(0)) { span { "the oldest since " (render_minute(oldest)) } }
-                span.quiet { "owner " (connector.owner) }
-            }
-            (render_warnings(system))
-            @for (source, poll) in sources.iter().filter_map(queue).filter(is_here) { (render_waiting_messages(source, poll)) }
-            @if let Some(by) = connector.paused_by.as_ref().filter(|_| connector.paused) {
-                p { "Paused by " (by) @if let Some(until) = &connector.paused_until { ", until " (render_minute(until)) } }
-            }
-            @if let Some(until) = &connector.throttled_until { p { "The system has asked for no calls until " (render_minute(until)) "." } }
-            @if connector.is_watching { p { "In watch mode: writes are left to your present integration. " a href={ "/systems/watch#" (connector.name) } { "See what differs" } } }
-            @if let Some(daily) = &connector.daily { (render_daily_budget(daily)) }
-            @if let Some(sign_in) = &connector.sign_in { (render_connection(connector, sign_in, rights.connect)) }
-            @if rights.pause { (render_pause_form(connector)) }
-            (super::calls::render_keeping(("connector", &connector.name), system.keeps_calls_until.as_deref(), rights.pause && !is_built_in))
         }
     }
 }
 
-fn render_warnings(system: &SystemStatus) -> Html {
+/// Renders what waits for a system, and why.
+pub(super) fn render_state(visitor: &Visitor, system: &SystemStatus, rights: SystemRights) -> Html {
+    let connector = &system.connector;
+    html! {
+        p.facts {
+            span { (describe_backlog(connector)) }
+            @if let Some(patient) = connector.patient.filter(|patient| *patient > 0) { span { (group_digits(patient)) " of them not urgent" } }
+            @if let Some(oldest) = connector.oldest.as_ref().filter(|_| connector.waiting != Some(0)) { span { "the oldest since " (render_minute(oldest)) } }
+            span.quiet { "Looked after by " (connector.owner.replace(['-', '_'], " ")) }
+        }
+        (render_warnings(system, visitor.who.1.role == Role::Admin))
+        @if let Some(by) = connector.paused_by.as_ref().filter(|_| connector.paused) {
+            p { "Paused by " (by) @if let Some(until) = &connector.paused_until { ", until " (render_minute(until)) } }
+        }
+        @if let Some(until) = &connector.throttled_until { p { "The system has asked for no calls until " (render_minute(until)) "." } }
+        @if connector.is_watching { p { "In watch mode: writes are left to your present integration. " a href={ "/systems/watch#" (connector.name) } { "See what differs" } } }
+        @if let Some(daily) = &connector.daily { (render_daily_budget(daily)) }
+        @if let Some(sign_in) = &connector.sign_in { (render_connection(connector, sign_in, rights.connect)) }
+    }
+}
+
+/// Only an admin reads the fixes, which name files and commands.
+fn render_warnings(system: &SystemStatus, is_admin: bool) -> Html {
     html! {
         @if let Some(refusal) = &system.key_refusal {
             p {
-                strong { "It has refused our key since " (render_minute(&refusal.since)) } " (" (refusal.answer) "). "
-                (render_text(&refusal.describe_fix()))
+                strong { "It has refused our key since " (render_minute(&refusal.since)) }
+                @if is_admin { " (" (refusal.answer) "). " (render_text(&refusal.describe_fix())) } @else { ". Ask an admin for a new key." }
             }
         }
         @if let Some(end) = &system.api_end {
             p {
-                strong { (render_text(&end.warning)) "." } " " (render_text(ApiEndInfo::FIX))
+                strong { (render_text(&end.warning)) "." } " " @if is_admin { (render_text(ApiEndInfo::FIX)) } @else { "Tell an admin." }
                 @if let Some(link) = &end.link { " " a href=(link) rel="noreferrer" { "Read the announcement" } }
             }
         }
@@ -294,8 +373,8 @@ fn render_waiting_messages(source: &SourceDetails, poll: &PollState) -> Html {
 
 fn describe_backlog(connector: &ConnectorInfo) -> String {
     match connector.waiting {
-        None => "the queue cannot be read now".to_owned(),
-        Some(0) => "no requests queued".to_owned(),
+        None => "The queue cannot be read now".to_owned(),
+        Some(0) => "No requests queued".to_owned(),
         Some(1) => "1 request queued".to_owned(),
         Some(count) => format!("{} requests queued", group_digits(count)),
     }
@@ -324,22 +403,23 @@ fn render_connection(connector: &ConnectorInfo, sign_in: &SignInStatus, may_conn
     }
 }
 
-fn render_pause_form(connector: &ConnectorInfo) -> Html {
+pub(super) fn render_pause_form(connector: &ConnectorInfo) -> Html {
     let (path, verb) =
         if connector.paused { ("/systems/resume", "Resume") } else { ("/systems/pause", "Pause") };
     html! {
-        details.act {
-            summary { (verb) " " (connector.title) }
-            form method="post" action=(path) {
+        button type="button" popovertarget="pause" { (icon(if connector.paused { "next" } else { "pause" })) (verb) }
+        form.card.asks id="pause" popover method="post" action=(path) {
+            header { h2 { (verb) " " (connector.title) } }
+            div.body {
                 input type="hidden" name="connector" value=(connector.name);
-                label { "Reason" input name="reason" required maxlength="500"; }
+                label.field { "Reason" input name="reason" required maxlength="500"; }
                 @if !connector.paused {
-                    label { "For "
+                    label.field { "For"
                         select name="for" { @for (value, words) in ENDS { option value=(value) selected[value == "1h"] { (words) } } }
                     }
-                    label { "Or until (UTC)" input type="datetime-local" name="until"; }
+                    label.field { "Or until (UTC)" input type="datetime-local" name="until"; }
                 }
-                button { (verb) }
+                div.buttons { button.first { (verb) " it" } button type="button" popovertarget="pause" { "Cancel" } }
             }
         }
     }

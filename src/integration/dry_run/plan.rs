@@ -97,10 +97,7 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
                 self.judge(followed)
             }
         };
-        let send = source.messages.get(&item.event_type).and_then(|rule| rule.send.first());
-        let key = send.and_then(|send| send.key.eval(&Scope::new().with("body", &item.body)).ok());
-        let name = key.map(|key| key.to_plain_text()).filter(|key| !key.is_empty());
-        let name = name.unwrap_or_else(|| item.id.trim_start_matches("poll:").to_owned());
+        let name = name_item(source, &item);
         DocumentPlan { name, end, item, answers: std::mem::take(&mut self.answers) }
     }
 
@@ -110,10 +107,22 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
         messages: Vec<Envelope>,
         is_wanted: impl Fn(&State, &Effect) -> bool,
     ) -> FollowedMessages {
+        self.follow_with(messages, None, is_wanted).await
+    }
+
+    /// With `answers`, letters reach no other record. One of these is delivered instead whenever nothing else is left to do.
+    pub(super) async fn follow_with(
+        &mut self,
+        messages: Vec<Envelope>,
+        mut answers: Option<VecDeque<Envelope>>,
+        is_wanted: impl Fn(&State, &Effect) -> bool,
+    ) -> FollowedMessages {
         let mut queue: VecDeque<_> = messages.into_iter().map(skip_cross_reference).collect();
         let (mut followed, mut begun) = (FollowedMessages::default(), BTreeSet::new());
         for _ in 0..MESSAGES_MAX {
-            let Some(message) = queue.pop_front() else { return followed };
+            let Some(message) = queue.pop_front().or_else(|| answers.as_mut()?.pop_front()) else {
+                return followed;
+            };
             let Some(state) = self.deliver(&message, &mut followed) else { continue };
             let is_new = |effect: &&Effect| {
                 effect.due <= self.now
@@ -142,10 +151,12 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
                     attempts: 1,
                 });
                 queue.push_back(Envelope { id: format!("outcome {id}").into(), body, ..message.clone() });
-                queue.extend(letter.map(|Letter { to, body, source, .. }| {
-                    let source = source.unwrap_or_else(|| ENTITY.into());
-                    Envelope { id, source, subject: to, body, ..message.clone() }
-                }));
+                queue.extend(letter.filter(|_| answers.is_none()).map(
+                    |Letter { to, body, source, .. }| {
+                        let source = source.unwrap_or_else(|| ENTITY.into());
+                        Envelope { id, source, subject: to, body, ..message.clone() }
+                    },
+                ));
             }
         }
         followed.unreachable =
@@ -273,6 +284,14 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
         };
         DocumentStop { cause: find_cause(process, id, state, &reworded), reason, fix }
     }
+}
+
+/// Returns the key of a document's record, or else its id.
+pub(super) fn name_item(source: &SourceDef, item: &PolledItem) -> String {
+    let send = source.messages.get(&item.event_type).and_then(|rule| rule.send.first());
+    let key = send.and_then(|send| send.key.eval(&Scope::new().with("body", &item.body)).ok());
+    let name = key.map(|key| key.to_plain_text()).filter(|key| !key.is_empty());
+    name.unwrap_or_else(|| item.id.trim_start_matches("poll:").to_owned())
 }
 
 /// Addresses a message that names a system's own id to a new record of its process, since only a node has the cross-reference.

@@ -12,11 +12,14 @@ use syncline_actors::time::Timestamp;
 use syncline_api::{ConsoleEdit, KnownFault, Principal, Refusal};
 use syncline_base::config::Role;
 use syncline_connector::protocol::ProtocolList;
+use syncline_integration::tables::TableCatalog;
 use syncline_integration::{self as integration, Files, Integration, edits, package};
+use syncline_model::document::Severity;
 use syncline_tasks::deployment::{DeploymentFollower, may_have_policy, read_notes};
 use syncline_tasks::upkeep;
 
 use super::checks::CheckQueue;
+use super::tables::ListCache;
 use super::{Replacement, WHAT, run_blocking, text};
 use crate::contracts::ContractCache;
 use crate::{OperationsService, store_refusal, to_refusal};
@@ -53,8 +56,10 @@ pub struct DeploymentContext {
     own: Arc<RulesInForce>,
     /// The edits from the console that the node runs.
     pub edits: Arc<[ConsoleEdit]>,
-    /// The edit that was asked for last, and when that was first done.
-    asked: parking_lot::Mutex<Option<(ConsoleEdit, Timestamp)>>,
+    /// The hash of the edits that were asked for last, and when that was first done.
+    asked: parking_lot::Mutex<Option<(String, Timestamp)>>,
+    pub(super) tables: Arc<TableCatalog>,
+    pub(super) lists: ListCache,
     pub(super) environment: Option<String>,
     pub(super) checks: CheckQueue,
     /// The descriptions of the node's own integration.
@@ -76,6 +81,8 @@ impl DeploymentContext {
             own: Arc::new(RulesInForce::of(own)),
             edits: own.edits.as_slice().into(),
             asked: parking_lot::Mutex::default(),
+            tables: Arc::new(TableCatalog::new(own)),
+            lists: ListCache::default(),
             environment: own.environment.clone(),
             contracts: ContractCache::new(own),
             migrations: own.migrations.values().cloned().collect(),
@@ -86,11 +93,11 @@ impl DeploymentContext {
         })
     }
 
-    /// Returns the time of an edit, which stays the same while the same one is asked for.
-    pub(super) fn stamp_edit(&self, edit: &ConsoleEdit, now: Timestamp) -> Timestamp {
+    /// Returns the time of the edits with this hash, which stays the same while the same ones are asked for.
+    pub(super) fn stamp_edits(&self, hash: String, now: Timestamp) -> Timestamp {
         let mut asked = self.asked.lock();
-        asked.take_if(|(last, _)| last != edit);
-        asked.get_or_insert_with(|| (edit.clone(), now)).1
+        asked.take_if(|(last, _)| *last != hash);
+        asked.get_or_insert((hash, now)).1
     }
 
     /// Returns true if the node's files have a policy, or those that it ignores.
@@ -122,6 +129,15 @@ impl PackageReader {
     pub(super) fn read_new(&self, packed: &str) -> Result<(Integration, usize), Refusal> {
         let read = self.read(&package::unpack(packed).map_err(Refusal::Malformed)?);
         read.map_err(|why| Refusal::Malformed(format!("the integration has mistakes:\n\n{why}")))
+    }
+
+    /// Reads files with edits that a person has drafted. Of a mistake it names the words alone, since they never see the files.
+    pub(super) fn read_edited(&self, files: &Files) -> Result<Integration, Refusal> {
+        let edited = edits::apply(files, &edits::read(files));
+        let read = integration::read_in(&edited, "", self.protocols, self.environment.as_deref());
+        let mut errors = read.problems.iter().filter(|problem| problem.severity == Severity::Error);
+        let first = errors.next().map_or_default(|problem| problem.message.clone());
+        read.integration.ok_or_else(|| Refusal::Malformed(format!("these rows cannot be used: {first}")))
     }
 
     pub(super) fn read_in_force(&self, files: &Files) -> Result<Integration, Refusal> {

@@ -70,7 +70,7 @@ def play(site, step, **given):
 def answer(site, words, question, value):
     waiting = [one for one in site.node.list_exceptions() if words in one["summary"]]
     assert len(waiting) == 2, site.list_questions()
-    play(site, "map", exception=waiting[0]["id"], question=question, answer=value)
+    play(site, "map", number=waiting[0]["entity"].removeprefix("order/vendure-"), question=question, answer=value)
     site.node.wait_until(lambda: not any(words in one for one in site.list_questions()), "both orders to go on")
     site.wait_until_idle()
 
@@ -82,8 +82,8 @@ def test_a_month_needs_no_terminal(site, tmp_path):
         order.ship()
     codes = [order.read()["code"] for order in orders]
     play(site, "fetch", number=codes[0], orders=len(orders))
-    answer(site, "has no row for 7 %", "Tax code for 7 % in DE", site.reduced_tax)
-    answer(site, "has no row for the SKU LAMP", "Product for the SKU LAMP", "LIGHT-1")
+    answer(site, "has no row for 7 %", "Choose a tax for Germany, 7 %", site.reduced_tax)
+    answer(site, "has no row for the SKU LAMP", "Choose a product for LAMP", "LIGHT-1")
     records = [site.node.read_entity(f"order/vendure-{code}")["fields"] for code in codes]
     assert (site.list_questions(), site.read_sums()["LIGHT-1"]) == ([], 97)
 
@@ -117,3 +117,42 @@ def test_a_month_needs_no_terminal(site, tmp_path):
     assert before["tax"] - after["tax"] == Decimal("1.18") + Decimal(records[3]["sale"]["tax"]["amount"])
     play(site, "sign")
     assert "anna" in site.node.run_program("activity")
+
+
+def test_finance_keeps_the_tables_on_the_systems_pages(site):
+    taxes = site.integration.folder / "tables/tryton_taxes.csv"
+    taxes.write_text(taxes.read_text().replace("USt 19 %", "VAT 19%"))
+    site.node.run_program("config", "apply", site.integration.folder, "--yes", "--reason", "As init writes it")
+
+    def fetch(**cart):
+        order = Order(site.shop, TRANSFER, **cart)
+        order.ship()
+        play(site, "order", number=order.read()["code"])
+        return order.read()["code"]
+
+    def wait_for_invoice(code):
+        site.node.wait_until(lambda: site.node.read_entity(f"order/vendure-{code}")["status"] == "awaiting_payment", "its invoice")
+
+    def save(button, shows, **edit):
+        restarts = site.node.read_log().count("integration applied")
+        play(site, "edit", system="Tryton", save=button, shows=shows, **edit)
+        site.node.wait_until(lambda: site.node.read_log().count("integration applied") > restarts, "the edit to hold")
+        wait_for_invoice(fetch(Shirt=1))
+
+    mugs = [fetch(Mug=1), fetch(Mug=2)]
+    play(site, "find", number=mugs[0])
+    save("Save and go on", ["2 orders go on, none stops"], press="Use it for Germany, 19 %")
+    for code in mugs:
+        wait_for_invoice(code)
+    play(site, "check")
+
+    lamp = fetch(Lamp=1, Mug=1)
+    save("Save and go on", ["1 order goes on, none stops", "3 the same"], row="LAMP", value="LIGHT-1")
+    wait_for_invoice(lamp)
+    save("Save", ["5 the same"], row="Write-offs", value="4.1.2")
+    save("Save", ["6 the same"], press="Undo Account for write-offs")
+
+    # These are only tried. Booked orders are run as new ones, and a shop's table is tried on what the shop has.
+    play(site, "edit", system="Tryton", press="Remove Germany, 19 %", shows=["7 would stop"])
+    play(site, "edit", system="Vendure", row=TRANSFER, value="carrier", shows=["7 book differently"])
+    assert (site.list_questions(), site.read_sums()["LIGHT-1"], len(site.search("sale.sale", [], "id"))) == ([], 99, 7)

@@ -125,16 +125,17 @@ async fn systems_are_shown_trouble_first_and_are_paused_until_a_time() {
     let answer = console.get("/systems").await;
     let holds = [
         "1 not responding · 1 paused",
-        "The tax <span class=\"pill now\">Paused</span>",
+        "<a href=\"/systems/tax\">The tax</a><span class=\"pill now\">Paused</span>",
         "Paused by ops: month &lt;end&gt;, until <time datetime=\"2026-11-23T18:00:00.000Z\"",
         "14 requests queued</span><span>3 of them not urgent",
         "480 of 5,000 daily calls are left; the last 500 are for urgent calls",
-        "<summary>Resume The tax</summary>",
-        "<summary>Pause The erp</summary>",
     ];
     page(&answer, 200, &holds);
     let place = |text: &str| answer.text().find(text).expect("it is there");
-    assert!(place("The erp <span") < place("The tax <span"), "trouble comes first");
+    assert!(place("The erp</a>") < place("The tax</a>"), "trouble comes first");
+    page(&console.get("/systems/tax").await, 200, &["<h2>Resume The tax</h2>", "Paused by ops"]);
+    page(&console.get("/systems/erp").await, 200, &["<h2>Pause The erp</h2>"]);
+    assert_eq!(console.get("/systems/other").await.status(), 404);
 
     let form = [("content-type", "application/x-www-form-urlencoded")];
     for (path, body, status, asked) in [
@@ -162,7 +163,7 @@ async fn systems_are_shown_trouble_first_and_are_paused_until_a_time() {
     }
     let guarded = Console::with_tokens(Fake::default());
     let cookie = guarded.sign_in("see").await;
-    let seen = guarded.with("GET", "/systems", &[("cookie", &cookie)], "").await;
+    let seen = guarded.with("GET", "/systems/erp", &[("cookie", &cookie)], "").await;
     assert!(
         seen.status() == 200 && !seen.text().contains("<form method=\"post\" action=\"/systems"),
         "{seen:?}"

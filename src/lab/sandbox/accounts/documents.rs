@@ -8,11 +8,11 @@ use syncline_actors::money::MoneyAmount;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 
-use super::{ErpAnswer, PAGE, add_up_by_rate, list, read_money, read_text};
+use super::{ErpAnswer, PAGE, add_up_by_rate, list, read_money, read_number, read_text};
 use crate::sandbox::call::RecordSet;
 
 /// The taxes of its chart of accounts.
-const TAXES: [(&str, i64); 3] = [("DE", 19), ("DE", 7), ("FR", 20)];
+const TAXES: [(&str, i64); 5] = [("DE", 19), ("DE", 7), ("FR", 20), ("AT", 20), ("CY", 19)];
 
 /// Returns the names of its taxes.
 pub(super) fn list_taxes() -> Vec<String> {
@@ -27,6 +27,8 @@ struct PostedDocument {
     customer: String,
     day: String,
     country: String,
+    /// The names of its taxes by their rates, if the request has named them. Otherwise they are those of its country.
+    taxes: BTreeMap<Decimal, String>,
     total: MoneyAmount,
     parts: BTreeMap<Decimal, [Decimal; 2]>,
     open: Decimal,
@@ -74,11 +76,11 @@ impl PostedDocument {
         let mut lines =
             vec![json!({"account": "receivable", "amount": self.write(self.total.amount * sign)})];
         for (rate, amounts) in &self.parts {
-            let name = format!("{} {rate} %", self.country);
-            if !list_taxes().contains(&name) {
+            let name = self.taxes.get(rate).cloned().unwrap_or_else(|| format!("{} {rate} %", self.country));
+            if !list_taxes().contains(&name) || !name.ends_with(&format!(" {rate} %")) {
                 return Err(format!("there is no tax {name}"));
             }
-            let tax = json!({"name": name, "rate": rate.to_string(), "countries": [self.country]});
+            let tax = json!({"name": name, "rate": rate.to_string(), "countries": [&name[..2]]});
             let to_line = |(account, amount): (&str, &Decimal)| json!({"account": account, "amount": self.write(-amount * sign), "tax": tax});
             lines.extend(["revenue", "tax"].into_iter().zip(amounts).map(to_line));
         }
@@ -215,6 +217,10 @@ impl PostedDocuments {
             customer: read_text(input, "order.customer.name"),
             day: read_text(input, "date"),
             country: read_text(input, "order.customer.address.country"),
+            taxes: list(input, "taxes")
+                .iter()
+                .map(|tax| (read_number(tax, "rate"), read_text(tax, "name")))
+                .collect(),
             parts: add_up_by_rate(list(input, "order.lines"))?,
             open: total.amount,
             credited: Decimal::ZERO,
@@ -243,6 +249,7 @@ impl PostedDocuments {
             customer: invoice.customer.clone(),
             day: read_text(input, "date"),
             country: invoice.country.clone(),
+            taxes: invoice.taxes.clone(),
             parts: add_up_by_rate(list(input, "parts"))?,
             open: total.amount - applied.amount,
             credited: Decimal::ZERO,

@@ -48,7 +48,6 @@ operations:
   save_customer: {method: POST, path: /v2/add_customer, body: input, idempotency: natural, result: body.result}
   find_bookings: {method: POST, path: /v2/find_bookings, body: input, idempotency: read, result: body.result}
   show_invoice: {method: POST, path: /v2/read_invoice, body: input, idempotency: read, result: body.result}
-  save_sale: {method: POST, path: /v2/issue_invoice, body: input, idempotency: natural, result: body.result}
   save_credit: {method: POST, path: /v2/credit_invoice, body: input, idempotency: natural, result: body.result}
   save_money:
     method: POST
