@@ -276,7 +276,7 @@ async fn an_entity_bound_to_a_region_is_reachable_through_every_entry_point() {
     for path in ["/entities/parcel/@eu:4711", "/entities/parcel/%40eu%3A4711"] {
         let page = http.get(format!("http://{}{path}", node.address())).send().await.unwrap();
         assert_eq!(page.status(), 200);
-        assert!(page.text().await.unwrap().contains("parcel/@eu:4711"));
+        assert!(page.text().await.unwrap().contains("Parcel 4711"));
     }
     let found = node.operate().search("@eu:4711", 10).await.unwrap();
     assert_eq!(found.items.iter().map(|found| &*found.id).collect::<Vec<_>>(), ["parcel/@eu:4711"]);

@@ -13,6 +13,8 @@ const HASH_MIN: usize = 12;
 pub trait OperateNames: Send + Sync {
     /// Lists all processes, the program's own too.
     fn list_process_names(&self) -> Vec<ProcessName>;
+    /// Returns the name and the title of each connector.
+    fn list_system_titles(&self) -> Vec<(String, String)>;
     /// Names each of these records; `None` if it does not exist, or the caller may not see it.
     async fn name_records(&self, ids: &[String]) -> Result<Vec<Option<RecordName>>, Refusal>;
     /// Lists records as [`crate::Operate::list`] does, but those of a helper only if the query names it.

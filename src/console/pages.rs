@@ -31,12 +31,15 @@ mod home;
 mod icons;
 mod inbox;
 mod integrations;
+mod internals;
 mod layout;
 mod linked;
 mod live;
 mod locale;
 mod mappings;
+mod names;
 mod navigation;
+mod plain;
 mod receivables;
 mod reconciliations;
 mod record;
@@ -88,6 +91,8 @@ const AGAIN: &str = "again";
 /// The parameter with the number of the record whose bookings a page reports.
 const BOOKED: &str = "booked";
 
+const DEALT_WITH: &str = "This exception is not open: it has been dealt with";
+
 /// Records per page.
 const RECORDS: usize = 50;
 
@@ -122,6 +127,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .route("/exceptions/retry", post(retry))
         .route("/exceptions/resolve", post(resolve))
         .route("/entities/{kind}/{key}", get(show_entity))
+        .route("/entities/{kind}/{key}/data", get(internals::show))
         .route("/entities/{kind}/{key}/files/{hash}", get(download_file))
         .route("/actions/{kind}/{key}", get(actions::show).post(actions::take))
         .route("/drift", get(show_drift))
@@ -152,6 +158,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(evidence::upload_routes())
         .merge(statements::upload_routes())
         .layer(middleware::from_fn_with_state(state.clone(), navigation::load_status))
+        .layer(middleware::from_fn_with_state(state.clone(), names::apply))
         .layer(middleware::from_fn_with_state(state.limit_to_nobody(), titles::apply))
         .layer(middleware::from_fn(locale::apply))
         // Outside `prolong`: a page that is left open keeps nobody signed in.
@@ -209,12 +216,12 @@ async fn show_exception(
     backend.operate.hide_forbidden_choices(&visitor.who, &mut entity.exceptions).await;
     let exception = format!("{id}#{number}");
     let open = entity.exceptions.iter().find(|open| open.id == exception);
-    let open = open
-        .ok_or_else(|| HttpProblem::not_found(format!("{exception} is not open: it has been dealt with")))?;
+    let open = open.ok_or_else(|| HttpProblem::not_found(DEALT_WITH))?;
     let offer = mappings::render_offers(&visitor, &backend, Some(open), "").await;
+    let facts = entity::render_facts(&visitor, &backend, &id).await;
     let content =
-        decide::render_page(&entity, (open, &offer), visitor.may_decide, (&SubmittedValues::default(), None));
-    Ok(HtmlPage::new(&open.summary, Some(&visitor), &content))
+        decide::render_page(&facts, (open, &offer), visitor.may_decide, (&SubmittedValues::default(), None));
+    Ok(HtmlPage::new(&plain::to_heading(&open.summary), Some(&visitor), &content))
 }
 
 /// Takes a choice, after asking if it moves money. If it is refused, the page is shown again with the reason and everything that was typed.
@@ -243,10 +250,12 @@ async fn take_choice(
             Err(problem) => (problem.status(), Some(problem.detail().to_owned())),
         },
     };
-    let open =
-        open.ok_or_else(|| HttpProblem::not_found(format!("{id} is not open: it has been dealt with")))?;
-    let content = decide::render_page(&shown, (open, &Html::default()), true, (&typed, problem.as_deref()));
-    Ok(HtmlPage::new(&open.summary, Some(&visitor), &content).with_status(status).into_response())
+    let open = open.ok_or_else(|| HttpProblem::not_found(DEALT_WITH))?;
+    let facts = entity::render_facts(&visitor, &backend, &entity).await;
+    let content = decide::render_page(&facts, (open, &Html::default()), true, (&typed, problem.as_deref()));
+    Ok(HtmlPage::new(&plain::to_heading(&open.summary), Some(&visitor), &content)
+        .with_status(status)
+        .into_response())
 }
 
 fn redirect_after_choice(typed: &SubmittedValues, outcome: MessageOutcome) -> Redirect {
@@ -293,12 +302,13 @@ async fn show_entity(
     mut params: QueryParams,
 ) -> Result<HtmlPage, ErrorPage> {
     let EntityPath(id) = named?;
+    // The journal was once on this page.
+    if params.peek("from").is_some() {
+        return internals::show(visitor, backend, Ok(EntityPath(id)), params).await;
+    }
     let mut overview = backend.operate.overview(&id).await.map_err(to_problem)?;
     backend.operate.hide_forbidden_choices(&visitor.who, &mut overview.entity.exceptions).await;
-    let newest = overview.entity.seq.saturating_sub(RECORDS as u64 - 1).max(1);
-    let from = params.take_text("from").map_or(Ok(newest), |from| from.parse());
-    let from =
-        from.map_err(|error| HttpProblem::bad_request(format!("`from` is not a record's number: {error}")))?;
+    let from = overview.entity.seq.saturating_sub(RECORDS as u64 - 1);
     let booked = params.take_text(BOOKED);
     params.finish("from")?;
     let timeline = backend.operate.timeline(&id, from.max(1), RECORDS).await.map_err(to_problem)?;
@@ -311,6 +321,7 @@ async fn show_entity(
     let stopping =
         overview.entity.exceptions.iter().min_by_key(|open| (open.class != "mapping", open.class == "late"));
     let offer = mappings::render_offers(&visitor, &backend, stopping, "").await;
+    let names = names::load_names(&backend, [overview.entity.id.clone()]).await;
     let page = entity::render_page(
         (&backend, &id),
         shown,
@@ -320,7 +331,7 @@ async fn show_entity(
     );
     let page = page.await?;
     let content = html! { (debug::render_tabs(&visitor, &backend, &overview.entity.id, false)) (page) };
-    Ok(HtmlPage::new(&overview.entity.id, Some(&visitor), &content))
+    Ok(HtmlPage::new(&names::find_name(&names, &overview.entity.id), Some(&visitor), &content))
 }
 
 async fn show_integrations(

@@ -175,7 +175,7 @@ impl OperationsService {
     }
 
     /// Returns the title of a system. Money is reported by its source; a connector of the same name may serve something else.
-    fn name_system(&self, name: &str) -> Option<String> {
+    pub(super) fn name_system(&self, name: &str) -> Option<String> {
         let source = self.ingress.sources().find(|source| *source.name == *name && source.title != name);
         source.map(|source| source.title.clone()).or_else(|| self.systems.find_title(name))
     }

@@ -20,6 +20,9 @@ const PAID: [&str; 2] = ["paid", "completed"];
 /// The fields that name a record without a party, the best first.
 const NAMES: [&str; 2] = ["name", "customer"];
 
+/// The fields in which the program's own records name a system.
+const SYSTEMS: [&str; 3] = ["source", "system", "connector"];
+
 /// Corrects the status of a record whose invoice is written off. An order is told only that nothing is open any more.
 pub(super) fn note_write_off(status: &mut String) {
     if PAID.contains(&status.as_str()) {
@@ -40,6 +43,10 @@ impl OperateNames for OperationsService {
             is_helper: self.is_helper(process),
         };
         catalog.iter().filter(|process| is_newest(process)).map(|process| describe(process)).collect()
+    }
+
+    fn list_system_titles(&self) -> Vec<(String, String)> {
+        self.dispatcher.list_contracts().map(|one| (one.name.to_string(), one.title.to_string())).collect()
     }
 
     async fn name_records(&self, ids: &[String]) -> Result<Vec<Option<RecordName>>, Refusal> {
@@ -86,6 +93,13 @@ impl OperationsService {
         let state = self.mask_own_values(state);
         let Some(viewed) = self.view_entity(&id, &state) else { return Ok(None) };
         let mut name = to_name(viewed);
+        if BUILTIN.contains(&id.kind()) {
+            // The program's own records are about a system, which their key or a field names.
+            let fields = SYSTEMS.iter().filter_map(|field| state.field(field)?.as_text());
+            if let Some(system) = fields.chain([id.key()]).find_map(|system| self.name_system(system)) {
+                (name.number, name.party) = (String::new(), system);
+            }
+        }
         if PAID.contains(&name.status.as_str()) && viewed.process.page.is_some() {
             let related = self.load_existing(&viewed.list_related()).await?;
             let mut related = related.iter().filter_map(|(id, state)| self.view_entity(id, state));
@@ -119,7 +133,14 @@ fn to_name(viewed: ViewedEntity<'_>) -> RecordName {
     };
     RecordName {
         noun: if is_transfer { "Transfer".to_owned() } else { process.title.clone() },
-        number: if is_money || has_hash(&card.number) { String::new() } else { card.number },
+        number: if is_money
+            || has_hash(&card.number)
+            || (card.number == id.local_key() && card.number.contains(':'))
+        {
+            String::new()
+        } else {
+            card.number
+        },
         party: if card.party.is_empty() { find_party().unwrap_or_default() } else { card.party },
         total: card.total.or_else(amount),
         day: to_text(&day).unwrap_or_default(),

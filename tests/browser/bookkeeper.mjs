@@ -2,6 +2,7 @@
 // tests/systems/real/bookkeeper_test.py starts the systems, names the step, and then reads Tryton's books. With PICTURES, each page is saved there.
 import assert from 'node:assert/strict';
 import { inspectPage, openBrowser, signIn } from './driver.mjs';
+import { checkWords } from './words.mjs';
 
 const [step, given] = [process.argv[2], JSON.parse(process.argv[3])];
 const browser = await openBrowser();
@@ -154,6 +155,16 @@ const steps = {
     await page.getByRole('checkbox', { name: /^Carry/ }).check();
     await page.getByRole('button', { name: /^Sign off/ }).click();
     await see('No figure or record has changed since');
+  },
+
+  async read() {
+    await page.getByRole('searchbox').fill(`order ${given.number}`);
+    await page.keyboard.press('Enter');
+    await page.getByRole('link', { name: `Order ${given.number}` }).click();
+    const links = await page.locator('.lines a').evaluateAll((all) => all.map((link) => link.href));
+    for (const link of given.links) assert.ok(links.some((one) => one.endsWith(link)), `${link} is not among ${links}`);
+    await inspect('order');
+    await checkWords(page, given.home);
   },
 };
 

@@ -41,8 +41,7 @@ await play({
     const item = row(region(page, 'Unbilled shipments'), unbilled);
     await item.getByText(money(9520)).waitFor();
     await item.getByText(TITLE).waitFor();
-    await page.getByText(/Covered: invoices, orders, payments/).waitFor();
-    await page.getByText(/Not covered: .*subscriptions/).waitFor();
+    await page.getByText(/cover only invoices, orders, payments/).waitFor();
     await inspect(page, 'close');
   },
 

@@ -23,7 +23,7 @@ states:
   graded: {end: completed}
 `;
 
-// The records of the office that is being played. `held` is a key.
+// The records of the office that is being played. `held` is a name.
 let order, refused, held;
 
 const row = (page, key) => page.getByRole('row').filter({ has: page.getByRole('link', { name: key, exact: true }) });
@@ -32,12 +32,12 @@ const focused = (page) => page.evaluate(() => document.activeElement.textContent
 await play({
   async 'an order is found by its number in the ERP'({ office, page }) {
     ({ order, refused, held } = await prepareMorning(office));
-    held = held.split('/')[1];
+    held = `Order ${held.split('-')[1]}`;
     const { fields } = await office.api(`entities/${order}`);
     await page.keyboard.press('/');
     await page.keyboard.type(fields.sales_order);
     await page.keyboard.press('Enter');
-    await page.getByRole('link', { name: order }).click();
+    await page.getByRole('link', { name: `Order ${fields.number}` }).click();
     await page.getByRole('heading', { level: 1, name: `Order ${fields.number}` }).waitFor();
     await page.getByRole('cell', { name: fields.invoice }).first().waitFor();
   },
@@ -95,7 +95,7 @@ await play({
     const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('link', { name: 'Export CSV' }).click()]);
     const lines = (await readFile(await file.path(), 'utf8')).trim().split(/\r?\n/);
     const [head, ...rows] = lines.map((line) => line.split(locale === 'de-DE' ? ';' : ','));
-    assert.deepEqual([head.slice(0, 3), rows.map((cells) => cells[2])], [['exception', 'process', 'key'], [held]]);
+    assert.deepEqual([head.slice(0, 3), rows.map((cells) => cells[2])], [['exception', 'process', 'key'], [held.replace('Order ', 'webshop-')]]);
   },
 
   async 'an open page shows what others do, but not while somebody types'({ office, page }) {
@@ -133,7 +133,7 @@ await play({
     const readException = async () => (await office.waitFor('inspection/LOT-1', 'ungraded')).exceptions[0].id;
     const before = await readException();
     await navigate(page, 'Inbox');
-    await page.getByRole('link', { name: 'LOT-1', exact: true }).click();
+    await page.getByRole('link', { name: 'Inspection LOT-1', exact: true }).click();
     await page.getByRole('button', { name: 'Save and continue' }).click();
     await page.getByRole('alert').getByText('Choose a value').waitFor();
     assert.equal(await readException(), before, 'nothing was retried');

@@ -18,11 +18,11 @@ const FORBIDDEN = {
   'a command': /\bsyncline [a-z]+/,
 };
 
-// Addresses of people and of other systems are the users' own words.
-const removeAddresses = (text) => text.replace(/\S+@\S+|https?:\/\/\S+/g, ' ');
+// Addresses are the users' own words, and an auditor must compare the fingerprint of the public key in full.
+const removeAllowed = (text) => text.replace(/\S+@\S+|https?:\/\/\S+|^Fingerprint [0-9a-f]{64}$/g, ' ');
 
 export function findWords(text) {
-  return Object.entries(FORBIDDEN).flatMap(([what, pattern]) => removeAddresses(text).match(pattern)?.slice(0, 1).map((word) => `${what}, “${word}”`) ?? []);
+  return Object.entries(FORBIDDEN).flatMap(([what, pattern]) => removeAllowed(text).match(pattern)?.slice(0, 1).map((word) => `${what}, “${word}”`) ?? []);
 }
 
 // Returns the lines of the open page, also folded ones and those for screen readers, and its links. It runs in the browser.
@@ -35,7 +35,7 @@ function readPage() {
   const links = [...document.querySelectorAll('a[href]:not([download])')].filter((link) => !isForEngineers(link));
   return {
     lines: [document.title, ...document.body.innerText.split('\n'), ...labels, ...readAll('option', (one) => one.text)],
-    links: links.map((link) => link.href),
+    links: links.map((link) => new URL(link.getAttribute('href'), location).href),
     alerts: readAll('[role=alert]', (one) => one.innerText),
     // A list shows only its first page, so each choice of a process leads to more kinds of records.
     processes: readAll('form[action="/records"] select[name=process] option', (one) => one.value).filter(Boolean),

@@ -229,6 +229,7 @@ async fn sensitive_values_are_in_no_log_or_error_and_are_masked_for_viewers() {
         let entity = exception["entity"].as_str().unwrap().replace(':', "%3A");
         paths.extend([
             format!("/entities/{entity}"),
+            format!("/entities/{entity}/data"),
             format!("/v1/entities/{entity}"),
             format!("/v1/entities/{entity}/timeline"),
         ]);

@@ -102,8 +102,9 @@ async fn load_form(
     let mut form = backend.operate.list_actions(&visitor.who, id).await.map_err(to_problem)?;
     form.choices.retain(|choice| choice.name == name);
     if form.choices.is_empty() {
-        let detail =
-            format!("“{name}” is not possible for {id} now. If you have just sent it, its history shows it.");
+        let detail = format!(
+            "“{name}” is not possible for this record now. If you have just sent it, its history shows it."
+        );
         return Err(HttpProblem::new(StatusCode::CONFLICT, "conflict", "Not possible", detail));
     }
     Ok(form)
@@ -125,7 +126,7 @@ async fn render_page(
     let id = &overview.entity.id;
     let content = html! {
         div.narrow {
-            p.quiet { a href="/records" { "Records" } " / " (render_entity_link(id)) }
+            nav.crumbs aria-label="Breadcrumb" { a href="/records" { "Records" } span { "/" } (render_entity_link(id)) }
             h1 { (name) }
             @if let Some(problem) = problem { p.said role="alert" { (localize(problem)) } }
             (render_head(&overview.head))

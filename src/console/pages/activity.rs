@@ -47,8 +47,11 @@ pub(super) fn routes() -> Router<ConsoleState> {
 }
 
 async fn list(visitor: Visitor, backend: Backend, mut params: QueryParams) -> Result<HtmlPage, ErrorPage> {
-    let query = take_query(&mut params, ROWS);
+    let mut query = take_query(&mut params, ROWS);
     params.finish(FILTER)?;
+    if let Some(record) = query.on.as_mut().filter(|record| !record.contains('/')) {
+        *record = super::names::find_id(&backend, record).await;
+    }
     let found = backend.operate.activity(&query).await.map_err(to_problem)?;
     Ok(HtmlPage::new("Activity", Some(&visitor), &render_page(&found, &query)))
 }
@@ -133,7 +136,7 @@ fn render_form(query: &ActivityQuery) -> Html {
         form.filter action="/activity" {
             (input("Person", "by", &query.by, "anna"))
             (input("Process", "process", &query.process, "order"))
-            (input("Record", "on", &query.on, "order/SO-1001"))
+            (input("Record", "on", &query.on, "Order 1042"))
             label { "What"
                 select name="verb" {
                     option value="" { "Everything" }

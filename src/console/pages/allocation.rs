@@ -72,7 +72,7 @@ pub(super) fn render_screen(
     let (own, others): (Vec<_>, Vec<_>) =
         screen.candidates.iter().partition(|card| card.has_party_of(&screen.card));
     html! {
-        p.quiet { a href="/records" { "Records" } " / " (render_link(&screen.card)) }
+        nav.crumbs aria-label="Breadcrumb" { a href="/records" { "Records" } span { "/" } (render_link(&screen.card)) }
         h1 { (choice.caption()) " " span.pill.warn { (format_money(&screen.amount)) " to apply" } }
         @if !screen.card.party.is_empty() { p.quiet { "From " strong.party { (screen.card.party) } } }
         @if let Some(problem) = problem { p.said role="alert" { (localize(problem)) } }

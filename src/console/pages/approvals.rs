@@ -17,6 +17,7 @@ use super::changes::render_request;
 use super::decide;
 use super::inbox::format::money;
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
+use super::plain::render_plain;
 use super::visitor::{Decider, Visitor};
 use super::words::{encode, render_entity_link as entity_link, render_minute, render_value, to_words};
 use crate::extractors::QueryParams;
@@ -219,7 +220,7 @@ fn render_confirmation(done: &Approval) -> Html {
     };
     html! {
         p.done.again[done.status == "failed"] role="status" {
-            "“" (done.summary.replace('`', "")) "” " (text) @if !done.trouble.is_empty() { ": " (done.trouble) }
+            "“" (render_plain(&done.summary)) "” " (text) @if !done.trouble.is_empty() { ": " (render_plain(&done.trouble)) }
             @if !is_connector(done) { " " (entity_link(&done.entity)) }
         }
     }
@@ -228,7 +229,7 @@ fn render_confirmation(done: &Approval) -> Html {
 fn render_card(approval: &Approval, visitor: &Visitor, reason: &str) -> Html {
     html! {
         article id=(approval.id) {
-            h2.first { (approval.summary.replace('`', "")) }
+            h2.first { (render_plain(&approval.summary)) }
             p.facts {
                 @if !is_connector(approval) { span { (entity_link(&approval.entity)) } }
                 @if let Some(moves) = &approval.moves { span { "moves " strong { (money(moves)) } } }
@@ -241,7 +242,7 @@ fn render_card(approval: &Approval, visitor: &Visitor, reason: &str) -> Html {
             (render_comparison(&approval.changes))
             p.quiet {
                 @if approval.rule == AGENT_RULE { "An agent wrote the reason, and may be wrong. Check the values before you approve." }
-                @else { "Rule: " (approval.rule) }
+                @else { "Rule: " (to_words(&approval.rule)) }
             }
             @if let Some(why) = &approval.outdated { p.said { "It can no longer be approved: " (why) "." } }
             @if visitor.may_decide { (render_form(approval, reason)) }
@@ -298,7 +299,7 @@ fn find_request(exception: &ExceptionInfo) -> Option<&RequestedChange> {
 fn render_decision_card(exception: &ExceptionInfo) -> Html {
     html! {
         article {
-            h3 { (exception.summary) }
+            h3 { (render_plain(&exception.summary)) }
             p.facts {
                 span { (entity_link(&exception.entity)) }
                 @if let Some(opened_at) = &exception.opened_at { span { "since " (render_minute(opened_at)) } }

@@ -1,11 +1,13 @@
 //! Renders the substance of actions and requests: amounts, old and new values, and both people.
 
 use maud::{Html, html};
-use syncline_api::{ChangedValue, PersonActivity, RequestedChange};
+use serde_json::value::RawValue;
+use syncline_api::{ChangedValue, PersonActivity, RequestedChange, has_hash};
 
 use super::inbox::format::money;
 use super::locale::Locale;
-use super::words::to_words;
+use super::plain::{render_plain, shorten_hashes};
+use super::words::{render_value, to_words};
 
 /// Number of an action's values that are not folded away.
 const UNFOLDED: usize = 2;
@@ -21,8 +23,13 @@ pub(super) fn render_action(act: &PersonActivity) -> Html {
     let (first, rest) = act.changes.split_at(act.changes.iter().take(UNFOLDED).take_while(is_plain).count());
     // The approver is named in the line below.
     let what = act.what.strip_suffix(&format!(", approved by {}", act.approved_by)).unwrap_or(&act.what);
+    let what = match what {
+        "sent `poll.pause`" => "paused",
+        "sent `poll.resume`" => "resumed",
+        other => other,
+    };
     html! {
-        (what.replace('`', ""))
+        (render_plain(what))
         @match &*act.verdict {
             "rejected" => { " " span.pill.bad { "Refused" } },
             "ignored" => { " " span.pill { "No effect" } },
@@ -41,7 +48,7 @@ pub(super) fn render_amount(act: &PersonActivity) -> Html {
 
 fn render_changes(changes: &[ChangedValue]) -> Html {
     html! {
-        @for change in changes {
+        @for change in changes.iter().filter(|change| !is_check_value(change)) {
             div.changed {
                 span.quiet { (to_label(&change.field)) ": " }
                 @if let Some(old) = &change.old { (render_text(change, old)) " → " }
@@ -54,11 +61,13 @@ fn render_changes(changes: &[ChangedValue]) -> Html {
 /// Renders the change that a second person is asked to approve.
 pub(super) fn render_request(request: Option<&RequestedChange>) -> Html {
     let Some(request) = request else { return html! {} };
+    let (checks, changes): (Vec<_>, Vec<_>) =
+        request.changes.iter().partition(|change| is_check_value(change));
     html! {
-        @if !request.changes.is_empty() {
+        @if !changes.is_empty() {
             table.compare {
                 thead { tr { th scope="col" { "Field" } th scope="col" { "Now" } th scope="col" { "New" } } }
-                tbody { @for change in &request.changes {
+                tbody { @for change in changes {
                     tr {
                         th scope="row" { (to_label(&change.field)) }
                         td { (render_text(change, change.old.as_deref().unwrap_or_default())) }
@@ -67,12 +76,26 @@ pub(super) fn render_request(request: Option<&RequestedChange>) -> Html {
                 } }
             }
         }
+        @for check in checks { p.quiet { "The check value “" (to_label(&check.field)) "” changes too." } }
         dl.fields {
             dt { "Asked by" } dd { (request.asked_by) }
             @for check in &request.checks { dt { (to_label(&check.field)) } dd { (render_text(check, &check.new)) } }
         }
         @if request.own { p.quiet { "You asked for this, so somebody else must approve it." } }
     }
+}
+
+/// Returns true for a digest that a process keeps of other values.
+fn is_check_value(change: &ChangedValue) -> bool {
+    has_hash(&change.new) && change.new.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+/// Renders a list or a map as fields. If its JSON was cut, it loses its punctuation instead.
+fn render_json(text: &str) -> Html {
+    serde_json::from_str::<&RawValue>(text).map_or_else(
+        |_cut| html! { (text.replace("\":", ": ").replace(",\"", ", ").replace(['{', '}', '[', ']', '"'], "").replace('_', " ")) },
+        render_value,
+    )
 }
 
 fn to_label(path: &str) -> String {
@@ -90,6 +113,10 @@ fn render_text(change: &ChangedValue, text: &str) -> Html {
     html! {
         @if text.is_empty() { span.quiet { "none" } }
         @else if change.numeric { (Locale::current().format_input(text)) }
+        @else if text.starts_with(['[', '{']) { (render_json(&shorten_hashes(text))) }
+        @else if text == "true" { "yes" }
+        @else if text == "false" { "no" }
+        @else if change.field == "state" { (to_words(text)) }
         @else { (Locale::current().format_day(text)) }
     }
 }

@@ -13,6 +13,7 @@ use super::inbox::format::{capitalize, format_count, format_number, format_sums,
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::locale::Locale;
 use super::navigation::INTAKE_PATH;
+use super::plain::to_heading;
 use super::visitor::Visitor;
 use super::words::{render_entity_link, render_minute};
 use crate::extractors::QueryParams;
@@ -26,6 +27,9 @@ mod totals;
 
 /// Maximum number of items under one heading on the page. The file has all.
 const ITEMS_MAX: usize = 50;
+
+/// The sides of an open item that are parts to play. A source of the same name has a title such as "Changes in the ERP".
+const ROLES: [&str; 2] = ["erp", "bank"];
 
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new()
@@ -226,10 +230,13 @@ fn render_items(
     may_decide: bool,
 ) -> Html {
     let name_systems = |item: &CloseItem| {
-        let titles = item
-            .between
-            .iter()
-            .map(|name| list.systems.get(name).cloned().unwrap_or_else(|| spell_system(name)));
+        let titles = item.between.iter().map(|name| {
+            list.systems
+                .get(name)
+                .filter(|_| !ROLES.contains(&&**name))
+                .cloned()
+                .unwrap_or_else(|| spell_system(name))
+        });
         titles.collect::<Vec<_>>().join(" and ")
     };
     html! {
@@ -239,7 +246,7 @@ fn render_items(
                 thead { tr { th { "Record" } th { "Why" } th.num { "Amount" } th.num { "Action" } } }
                 tbody { @for (item, columns) in rows { tr {
                     td { strong { (columns.name) } small { (render_entity_link(&item.entity)) " · " (Locale::current().format_day(&item.day)) } }
-                    td { (capitalize(item.cause.as_ref().unwrap_or(&item.why))) small { (name_systems(item)) } }
+                    td { (to_heading(item.cause.as_ref().unwrap_or(&item.why))) small { (name_systems(item)) } }
                     td.num { (format_item_amount(&item.amount, &item.currency)) }
                     td.num { @if let Some(id) = &item.exception {
                         a.button.second href=(decide::path(id)) { @if may_decide { "Resolve" } @else { "View" } }

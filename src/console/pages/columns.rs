@@ -8,6 +8,7 @@ use syncline_model::value::Value;
 
 use super::inbox::format::money;
 use super::locale::Locale;
+use super::plain::shorten_hashes;
 use super::words::encode;
 use crate::Backend;
 use crate::operations::to_problem;
@@ -79,7 +80,7 @@ impl ColumnSet {
             @for (label, _) in &self.labels {
                 @match self.find(record, label).unwrap_or_default() {
                     ColumnValue::Empty => td {},
-                    ColumnValue::Text(text) => td { (Locale::current().format_day(&text)) },
+                    ColumnValue::Text(text) => td { (shorten_hashes(&Locale::current().format_day(&text))) },
                     ColumnValue::Amount(amount) => td.num { (money(&amount)) },
                 }
             }

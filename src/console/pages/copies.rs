@@ -68,7 +68,7 @@ pub(super) async fn render_balance(backend: &Backend, id: &EntityId) -> Html {
     let format = |amount: &str, currency: &str| Locale::current().format_money(amount, currency);
     html! {
         @match finance.read_balance(id).await {
-            Err(refusal) => p.notice { "The balance cannot be shown now: " (refusal) },
+            Err(refusal) => p.notice { "The balance cannot be shown now: " (super::plain::render_plain(&refusal.to_string())) },
             Ok(tables) if tables.is_empty() => {},
             Ok(tables) => section {
                 h2 { "Balance" }

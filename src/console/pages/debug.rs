@@ -16,7 +16,7 @@ use super::layout::{ErrorPage, HtmlPage};
 use super::version_offer::{self, render_sentence};
 use super::visitor::Visitor;
 use super::words::{entity_path, flow_path, indent};
-use super::{RECORDS, calls, entity, record};
+use super::{RECORDS, calls, entity, internals, record};
 use crate::debugging::find_debugging;
 use crate::extractors::{EntityPath, QueryParams};
 use crate::{Backend, ConsoleState};
@@ -30,17 +30,16 @@ pub(super) fn routes() -> Router<ConsoleState> {
         .route("/exceptions/retry-newest", post(newest::retry))
 }
 
-/// Renders the links between the two pages of a record, for those who may open both.
+/// Renders the links between the pages of a record.
 pub(super) fn render_tabs(visitor: &Visitor, backend: &Backend, id: &str, is_debug: bool) -> Html {
-    let (path, kind) = (entity_path(id), id.split('/').next().unwrap_or_default());
-    let has_page =
-        backend.operate.debugging().is_some() && (kind == "quarantine" || !BUILTIN.contains(&kind));
+    let (path, engineers) = (entity_path(id), internals::find_engineers_path(visitor, backend, id));
+    let has_third = is_debug && internals::can_debug(visitor, backend, id);
+    let is_third = has_third && !visitor.path.ends_with("/debug");
     html! {
-        @if has_page && visitor.who.1.role >= Role::Agent {
-            nav.views aria-label="Views of this record" {
-                a href=(path) aria-current=[(!is_debug).then_some("page")] { "For finance" }
-                a href={ (path) "/debug" } aria-current=[is_debug.then_some("page")] { "For engineers" }
-            }
+        nav.views aria-label="Views of this record" {
+            a href=(path) aria-current=[(!is_debug).then_some("page")] { "For finance" }
+            a href=(engineers) aria-current=[(is_debug && !is_third).then_some("page")] { "For engineers" }
+            @if has_third { a href={ (path) "/data" } aria-current=[is_third.then_some("page")] { "All data" } }
         }
     }
 }

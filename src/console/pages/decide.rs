@@ -5,22 +5,16 @@ mod inputs;
 mod submitted;
 
 use maud::{Html, html};
-use serde_json::value::RawValue;
-use syncline_api::{DecisionChoice, DecisionForm, EntityInfo, ExceptionInfo};
-use syncline_model::money::MoneyAmount;
-use syncline_model::value::Value;
+use syncline_api::{DecisionChoice, DecisionForm, ExceptionInfo};
 
 use super::approvals;
 use super::exceptions::{possible_actions, render_actions};
 use super::locale::localize;
-use super::words::{
-    class_title, encode, entity_path, render_entity_link as entity_link, render_fields, render_minute,
-};
+use super::names::render_name;
+use super::plain::render_plain;
+use super::words::{class_title, encode, entity_path, render_entity_link as entity_link, render_minute};
 pub(super) use confirm::{NextStep, render_confirm_form, render_result, review};
 pub(super) use submitted::{CONFIRMED, SubmittedValues, to_json};
-
-/// The levels of data that fit beside a decision.
-const DEPTH_SHOWN: usize = 4;
 
 /// Beginning of the names of inputs for corrections, for their former values, and for values that a choice asks for.
 pub(super) const SET: &str = "set.";
@@ -45,17 +39,16 @@ pub(super) fn path(id: &str) -> String {
     entity_path(entity).replacen("/entities/", "/exceptions/", 1) + "/" + &encode(number)
 }
 
-/// Renders the page. `typed` is the person's earlier input, if it was refused with `problem`.
+/// Renders the page. `facts` are the values of the record, and `typed` is the person's earlier input, if it was refused with `problem`.
 pub(super) fn render_page(
-    entity: &EntityInfo,
+    facts: &Html,
     (exception, offer): (&ExceptionInfo, &Html),
     may_decide: bool,
     (typed, problem): (&SubmittedValues, Option<&str>),
 ) -> Html {
-    let plain = select_plain(&entity.fields);
     html! {
-        p.quiet { a href="/exceptions" { "Exceptions" } " / " (class_title(&exception.class)) }
-        h1 { (super::inbox::format::describe(&exception.summary)) }
+        nav.crumbs aria-label="Breadcrumb" { a href="/exceptions" { "Inbox" } span { "/" } (class_title(&exception.class)) }
+        h1 { (render_plain(&exception.summary)) }
         p.facts {
             span { (entity_link(&exception.entity)) }
             @if let Some(first) = exception.first_opened_at.as_ref().or(exception.opened_at.as_ref()) {
@@ -77,30 +70,9 @@ pub(super) fn render_page(
                 }
                 @if may_decide { (render_actions(exception, &possible_actions(exception), "")) }
             }
-            section.card { h2.first { "Data" } (render_fields(plain.as_ref().unwrap_or(&entity.fields))) }
+            section.card.facts-of { h2.first { (render_name(&exception.entity)) } (facts) }
         }
-        @if plain.is_some() { details.others { summary { "All data" } article { (render_fields(&entity.fields)) } } }
     }
-}
-
-/// Returns the texts, numbers and amounts among the fields, if others are nested too deeply for a narrow column.
-fn select_plain(fields: &RawValue) -> Option<Box<RawValue>> {
-    fn measure_depth(value: &Value) -> usize {
-        let members = value.as_map().into_iter().flat_map(|members| members.values());
-        members
-            .chain(value.as_list().unwrap_or_default())
-            .map(|inner| 1 + measure_depth(inner))
-            .max()
-            .unwrap_or(0)
-    }
-    let fields = Value::from_json(fields.get().as_bytes(), usize::MAX)
-        .ok()
-        .filter(|all| measure_depth(all) > DEPTH_SHOWN)?;
-    let is_plain = |value: &Value| {
-        value.as_text().is_some() || value.is_number() || MoneyAmount::from_value(value).is_some()
-    };
-    let plain = fields.as_map()?.iter().filter(|(_, value)| is_plain(value));
-    Some(syncline_api::to_raw_json(&Value::map(plain.map(|(name, value)| (name.clone(), value.clone())))))
 }
 
 /// Renders the choices for the exception or record `id`. Each has a form with one button, so that Enter cannot take another. `path` takes the

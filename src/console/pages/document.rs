@@ -7,7 +7,9 @@ use syncline_api::{
 use syncline_model::money::MoneyAmount;
 
 use super::locale::{Locale, localize};
-use super::words::{encode, entity_path, render_entity_link, render_minute, render_value, to_words};
+use super::names::render_name;
+use super::plain::{render_plain, shorten_hashes};
+use super::words::{encode, render_entity_link, render_minute, render_value, to_words};
 use super::{actions, record};
 
 /// Number of documents in other systems that are shown unfolded.
@@ -23,7 +25,7 @@ pub(super) fn render_following(document: &RecordDocument, entity: &EntityInfo, a
     Some(html! {
         p.done.again[is_waiting || !entity.exceptions.is_empty() || !document.nearby.is_empty()] role="status" {
             "Saved."
-            @for line in document.history[..decision].iter().rev().take(FOLLOWING_MAX) { " " (localize(&line.text)) }
+            @for line in document.history[..decision].iter().rev().take(FOLLOWING_MAX) { " " (render_plain(&line.text)) }
             @if decision > FOLLOWING_MAX { " The history has the rest." }
             @if let Some(open) = entity.exceptions.last() { " " a href=(super::decide::path(&open.id)) { "Decide" } }
             @if is_waiting { " Some steps are still under way: do not send it again." }
@@ -46,10 +48,10 @@ pub(super) fn render_top(
     let head: Vec<HeadInfo> =
         overview.head.iter().filter(|line| line.links.is_empty() && !is_party(line)).cloned().collect();
     html! {
-        p.quiet { a href="/records" { "Records" } " / " a href=(format!("/records?process={}", encode(to_kind(&card.id)))) { (overview.title) } }
+        (record::render_crumbs(to_kind(&card.id)))
         div.top {
             hgroup {
-                h1 { (to_name(card)) " " span class=(record::to_pill(entity).0) { (capitalize(&card.status)) } }
+                h1 { (render_name(&card.id)) " " span class=(record::to_pill(entity).0) { (capitalize(&card.status)) } }
                 p.quiet { @if !card.party.is_empty() { strong.party { (card.party) } " · " } "Created " (render_minute(&entity.began_at)) }
             }
             div.buttons {
@@ -58,10 +60,10 @@ pub(super) fn render_top(
             }
         }
         (record::render_head(&head))
-        @if !document.summary.is_empty() { p.summary { (localize_days(&localize(&document.summary))) } }
+        @if !document.summary.is_empty() { p.summary { (render_plain(&document.summary)) } }
         (waits)
         @for nearby in &document.nearby {
-            p.notice { (render_link(&nearby.card)) " needs a decision: " (localize(&nearby.summary)) }
+            p.notice { (render_link(&nearby.card)) " needs a decision: " (render_plain(&nearby.summary)) }
         }
         (render_chain(document))
     }
@@ -75,7 +77,7 @@ fn render_chain(document: &RecordDocument) -> Html {
                 ol.chain { @for card in &document.chain {
                     @let is_own = card.id == document.card.id;
                     li aria-current=[is_own.then_some("page")] {
-                        @if is_own { strong { (to_name(card)) } } @else { (render_link(card)) }
+                        @if is_own { strong { (render_name(&card.id)) } } @else { (render_link(card)) }
                         p { span.quiet { (capitalize(&card.status)) } @if let Some(total) = &card.total { " " strong { (format_money(total)) } } }
                     }
                 } }
@@ -108,7 +110,7 @@ fn render_rows(rows: &[&Counterpart]) -> Html {
             thead { tr { th { "System" } th { "Number" } th.num { "Amount" } th { "Status" } } }
             tbody { @for Counterpart { record, agreement, at } in rows { tr {
                 td { strong { (record.system) } " " small { (capitalize(&record.record)) } }
-                td.key { @match &record.link { Some(link) => a href=(link) rel="noreferrer" { (record.number) }, None => (record.number), } }
+                td.key { @match &record.link { Some(link) => a href=(link) rel="noreferrer" { (shorten_hashes(&record.number)) }, None => (shorten_hashes(&record.number)), } }
                 td.num { @if let Some(value) = &record.value { (localize(value)) } }
                 td {
                     (render_agreement(agreement))
@@ -144,7 +146,7 @@ pub(super) fn render_history(document: &RecordDocument, offered: &DecisionForm) 
             @if document.is_cut { p.notice { "This page is not complete: there are too many records or entries, or old ones were deleted." } }
             ol.story { @for line in &document.history { li {
                 p {
-                    (localize(&line.text))
+                    (render_plain(&line.text))
                     @if let Some(undo) = line.undo.as_ref().filter(is_offered).filter(|_| line.entity == *own) {
                         " " a href=(actions::action_path(own, undo)) { "Undo…" }
                     }
@@ -152,7 +154,7 @@ pub(super) fn render_history(document: &RecordDocument, offered: &DecisionForm) 
                 }
                 p.when {
                     (render_minute(&line.at))
-                    @if let Some(card) = document.chain.iter().find(|card| card.id == line.entity && card.id != *own) { " " span { (to_name(card)) } }
+                    @if let Some(card) = document.chain.iter().find(|card| card.id == line.entity && card.id != *own) { " " span { (render_name(&card.id)) } }
                 }
             } } }
         }
@@ -160,30 +162,25 @@ pub(super) fn render_history(document: &RecordDocument, offered: &DecisionForm) 
 }
 
 pub(super) fn render_details(details: &[HeadInfo]) -> Html {
+    html! { @if !details.is_empty() { section { h2 { "Details" } div.card { (render_pairs(details)) } } } }
+}
+
+/// Renders labelled values below each other.
+pub(super) fn render_pairs(lines: &[HeadInfo]) -> Html {
     html! {
-        @if !details.is_empty() {
-            section {
-                h2 { "Details" }
-                dl.card.pairs { @for line in details { div {
-                    dt { (line.label) }
-                    @match serde_json::from_str::<Vec<String>>(line.value.get()) {
-                        _ if !line.links.is_empty() => @for id in &line.links { dd { (render_entity_link(id)) } },
-                        Ok(items) if !items.is_empty() => @for item in &items { dd { (localize(item)) } },
-                        _ => dd { (render_value(&line.value)) },
-                    }
-                } } }
+        dl.pairs { @for line in lines { div {
+            dt { (line.label) }
+            @match serde_json::from_str::<Vec<String>>(line.value.get()) {
+                _ if !line.links.is_empty() => @for id in &line.links { dd { (render_entity_link(id)) } },
+                Ok(items) if !items.is_empty() => @for item in &items { dd { (localize(item)) } },
+                _ => dd { (render_value(&line.value)) },
             }
-        }
+        } } }
     }
 }
 
 pub(super) fn render_link(card: &RecordCard) -> Html {
-    html! { a href=(entity_path(&card.id)) { (to_name(card)) } }
-}
-
-/// Returns a record's name for people: `Invoice INV70022`.
-pub(super) fn to_name(card: &RecordCard) -> String {
-    format!("{} {}", capitalize(&to_words(to_kind(&card.id))), card.number)
+    render_entity_link(&card.id)
 }
 
 pub(super) fn format_money(money: &MoneyAmount) -> String {
@@ -197,12 +194,4 @@ pub(super) fn capitalize(text: &str) -> String {
 
 fn to_kind(id: &str) -> &str {
     id.split('/').next().unwrap_or_default()
-}
-
-fn localize_days(sentence: &str) -> String {
-    let localize = |word: &str| {
-        let (day, rest) = word.split_at(word.trim_end_matches([' ', '.', ',']).len());
-        Locale::current().format_day(day) + rest
-    };
-    sentence.split_inclusive(' ').map(localize).collect()
 }

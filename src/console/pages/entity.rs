@@ -1,14 +1,19 @@
-//! The page of one entity: its state, data, pending calls and history.
+//! The page of one record for finance: its state, its values, and its history in sentences.
 
 use maud::{Html, html};
-use syncline_api::{DecisionForm, EntityInfo, Page, RecordOverview, TimelineEntry};
+use syncline_api::{
+    DecisionForm, EntityInfo, HeadInfo, Page, RecordOverview, TimelineEntry, has_hash, to_raw_json,
+};
 use syncline_base::problem::HttpProblem;
+use syncline_model::builtin::CLOSE_SIGN_OFF;
 use syncline_model::builtin::blob::BlobRef;
 use syncline_model::id::EntityId;
 use syncline_model::value::Value;
 
-use super::words::{entity_path, render_fields, render_minute, to_words};
-use super::{RECORDS, copies, document, record, waiting};
+use super::titles::is_helper;
+use super::visitor::Visitor;
+use super::words::{entity_path, to_words};
+use super::{RECORDS, copies, document, internals, record, waiting};
 use crate::Backend;
 use crate::operations::to_problem;
 
@@ -45,9 +50,7 @@ pub(super) async fn render_page(
         (following, _) => following.unwrap_or_default(),
     };
     let values = copies::render_copies(&entity.id, &overview.copies, may_decide);
-    let balance =
-        if overview.copies.is_empty() { Html::default() } else { copies::render_balance(backend, id).await };
-    let calls = super::calls::render_card(backend, id, &timeline.items, may_decide, false).await;
+    let balance = copies::render_balance(backend, id).await;
     Ok(html! {
         (news)
         @if let Some(document) = &document {
@@ -62,55 +65,60 @@ pub(super) async fn render_page(
                 }
                 div { (balance) (document::render_details(&document.details)) (render_files(entity)) }
             }
-            details.others open[timeline.items.last().is_some_and(|last| last.seq < entity.seq)] {
-                summary { "Technical details" }
-                (record::render_steps(&overview.route))
-                div.split.record { div { (render_pending(entity)) (calls) (render_internals(entity)) } (render_history("Journal", entity, timeline)) }
-            }
         } @else {
             (record::render_heading(overview))
             @if let Some(trouble) = &trouble { p.notice { "Related records cannot be shown now: " (trouble.detail()) } }
             (record::render_head(&overview.head))
             (super::actions::render_links(&entity.id, actions))
             (waits)
-            (render_plain(overview, timeline, &html! { (exceptions) (balance) (values) }, &calls))
+            @let is_internal = is_helper(id.kind()) && id.kind() != CLOSE_SIGN_OFF;
+            @if !is_internal { (record::render_steps(&overview.route)) }
+            div.split.document {
+                div {
+                    (exceptions)
+                    (values)
+                    (record::render_systems(&overview.records))
+                    @if !is_internal { (record::render_story(entity, &timeline.items)) }
+                }
+                div { (balance) (document::render_details(&list_plain_fields(overview))) (render_files(entity)) }
+            }
         }
     })
 }
 
-fn render_plain(
-    overview: &RecordOverview,
-    timeline: &Page<TimelineEntry>,
-    exceptions: &Html,
-    calls: &Html,
-) -> Html {
-    let entity = &overview.entity;
+/// Renders the values that a person needs beside a decision about a record: its head and its details. They are left out if it cannot be read.
+pub(super) async fn render_facts(visitor: &Visitor, backend: &Backend, id: &EntityId) -> Html {
+    let Ok(overview) = backend.operate.overview(id).await else { return Html::default() };
+    let details = match backend.operate.load_document(id).await {
+        Ok(Some(document)) => document.details,
+        _ => list_plain_fields(&overview),
+    };
+    let lines: Vec<HeadInfo> = overview.head.iter().cloned().chain(details).collect();
     html! {
-        (record::render_steps(&overview.route))
-        div.split.record {
-            div {
-                (exceptions)
-                (record::render_systems(&overview.records))
-                (render_pending(entity))
-                (render_files(entity))
-                (calls)
-                @if overview.head.is_empty() { (render_internals(entity)) }
-                @else { details.others { summary { "Technical details" } (render_internals(entity)) } }
-            }
-            (render_history("History", entity, timeline))
-        }
+        @if id.kind() == "reconcile" { p { a href="/reconciliations" { "See the differences" } } }
+        @if !lines.is_empty() { (document::render_pairs(&lines)) }
+        p.quiet { a href=(internals::find_engineers_path(visitor, backend, &overview.entity.id)) { "For engineers" } }
     }
 }
 
-fn render_internals(entity: &EntityInfo) -> Html {
-    html! {
-        section { h2 { "Data" } article { (render_fields(&entity.fields)) } }
-        (render_owners(entity))
-        (render_systems(entity))
-        (render_completed_steps(entity))
-        (render_timers(entity))
-        (record::render_origin(entity))
+/// Returns the fields that a person can read, for a process whose author has not chosen any.
+fn list_plain_fields(overview: &RecordOverview) -> Vec<HeadInfo> {
+    let (id, json) = (&overview.entity.id, overview.entity.fields.get().as_bytes());
+    if !overview.head.is_empty() || is_helper(id.split('/').next().unwrap_or_default()) {
+        return Vec::new();
     }
+    let fields = Value::from_json(json, json.len()).unwrap_or_default();
+    let is_plain = |value: &Value| {
+        let is_code = |text: &str| text.starts_with(['{', '[']) || has_hash(text);
+        !value.is_null() && !value.as_text().is_some_and(is_code) && BlobRef::find_all(value).is_empty()
+    };
+    let plain = fields.as_map().into_iter().flatten().filter(|(_, value)| is_plain(value));
+    let to_line = |name: &str, value: &Value| HeadInfo {
+        label: document::capitalize(&to_words(name)),
+        links: Vec::new(),
+        value: to_raw_json(value),
+    };
+    plain.map(|(name, value)| to_line(name, value)).collect()
 }
 
 fn render_files(entity: &EntityInfo) -> Html {
@@ -129,104 +137,8 @@ fn render_files(entity: &EntityInfo) -> Html {
     }
 }
 
-fn render_owners(entity: &EntityInfo) -> Html {
-    html! {
-        @if !entity.owners.is_empty() {
-            section {
-                h2 { "Field owners" }
-                div.wide { table {
-                    thead { tr { th { "Field" } th { "Owner" } th { "Other systems' changes" } th { "Changed by" } th { "Changed" } th { "Revision" } } }
-                    tbody { @for (field, owned) in &entity.owners { tr {
-                        td { (to_words(field)) }
-                        td { (owned.owner) }
-                        td { (owned.conflict) }
-                        td { @match &owned.by { Some(by) => (by), None => span.nobody { "no system yet" } } }
-                        td { @if let Some(at) = &owned.at { (render_minute(at)) } }
-                        td { @if let Some(revision) = &owned.revision { (revision) } }
-                    } } }
-                } }
-            }
-        }
-    }
-}
-
-fn render_systems(entity: &EntityInfo) -> Html {
-    html! {
-        @if !entity.systems.is_empty() {
-            section {
-                h2 { "In other systems" }
-                article { dl.fields { @for (system, synced) in &entity.systems {
-                    @let linked = system.strip_prefix("xref:");
-                    dt { (linked.unwrap_or(system)) }
-                    dd {
-                        @if linked.is_some() { "linked by its own id: " }
-                        @if synced.stand == "in_sync" { "in sync" } @else { span.nobody { (to_words(&synced.stand)) } }
-                        " since " (render_minute(&synced.since))
-                    }
-                } } }
-            }
-        }
-    }
-}
-
-fn render_pending(entity: &EntityInfo) -> Html {
-    html! {
-        @if !entity.pending.is_empty() {
-            section {
-                h2 { "Pending calls" }
-                div.wide { table {
-                    thead { tr { th { "Step" } th { "System" } th { "Attempts" } th { "Next attempt" } th { "Last answer" } } }
-                    tbody { @for effect in &entity.pending { tr {
-                        td title=(format!("{}, key {}", effect.effect, effect.idempotency_key)) { (to_words(&effect.name)) }
-                        td { (effect.connector) }
-                        td { (effect.attempts) }
-                        td { @if let Some(due) = &effect.due { (render_minute(due)) } @else { "processing the answer" } }
-                        td { (effect.last) }
-                    } } }
-                } }
-            }
-        }
-    }
-}
-
-fn render_completed_steps(entity: &EntityInfo) -> Html {
-    html! {
-        @if !entity.steps.is_empty() {
-            section {
-                h2 { "Completed steps" }
-                @for step in &entity.steps {
-                    details.row {
-                        summary { (to_words(&step.name)) @if step.undone { " " span.nobody { "undone" } } }
-                        (render_fields(&step.result))
-                    }
-                }
-            }
-        }
-    }
-}
-
-fn render_timers(entity: &EntityInfo) -> Html {
-    let words = |words: &[String]| words.iter().map(|word| to_words(word)).collect::<Vec<_>>().join(", ");
-    let lists =
-        [("reached", &entity.reached), ("missed", &entity.missed), ("queued messages", &entity.waiting)];
-    let is_empty = entity.timers.is_empty() && lists.iter().all(|(_, list)| list.is_empty());
-    html! {
-        @if !is_empty {
-            section {
-                h2 { "Timers and milestones" }
-                article { dl.fields {
-                    @for (name, due) in &entity.timers { dt { (to_words(name)) } dd { "due " (render_minute(due)) } }
-                    @for (name, list) in lists {
-                        @if !list.is_empty() { dt { (name) } dd { (words(list)) } }
-                    }
-                } }
-            }
-        }
-    }
-}
-
 pub(super) fn render_history(title: &str, entity: &EntityInfo, timeline: &Page<TimelineEntry>) -> Html {
-    let path = entity_path(&entity.id);
+    let path = entity_path(&entity.id) + "/data";
     let first = timeline.items.first().map_or(1, |entry| entry.seq);
     let last = timeline.items.last().map_or(0, |entry| entry.seq);
     html! {

@@ -52,7 +52,13 @@ async fn show(visitor: Visitor, backend: Backend) -> Result<HtmlPage, ErrorPage>
 
 async fn export(visitor: Visitor, backend: Backend, params: QueryParams) -> Result<Response, ErrorPage> {
     let typed = ["record", "since", "until", "process"].map(|name| params.peek(name).map(str::to_owned));
-    Ok(match backend.operate.export_evidence(&visitor.who, &read_scope(params)?).await {
+    let mut scope = read_scope(params)?;
+    if let syncline_api::EvidenceScope::Record(record) = &mut scope
+        && !record.contains('/')
+    {
+        *record = super::names::find_id(&backend, record).await;
+    }
+    Ok(match backend.operate.export_evidence(&visitor.who, &scope).await {
         Ok(file) => to_download(&file.name, "application/zip", file.content),
         Err(refusal) => {
             render_page(&visitor, &backend, typed, Err(to_problem(refusal))).await.into_response()
@@ -127,7 +133,7 @@ fn render_exports([record, since, until, process]: ExportInputs) -> Html {
         form.card action="/evidence.zip" {
             h2.first { "Export a record" }
             p.quiet { "An order comes with its invoice, payments and approvals." }
-            label { "Record" input name="record" value=[record] required placeholder="order/SO-1001" autocomplete="off"; }
+            label { "Record" input name="record" value=[record] required placeholder="Order 1042" autocomplete="off"; }
             p.buttons { button { "Export record" } }
         }
         form.card action="/evidence.zip" {

@@ -7,42 +7,57 @@ use syncline_api::{ExceptionInfo, PROPOSED};
 
 use super::inbox::done;
 use super::inbox::format::describe;
+use super::plain::render_plain;
+use super::titles::find_system;
 use super::words::{
-    class_title, encode, entity_path, flow_path, render_entity_link, render_fields, render_minute, to_words,
+    class_title, encode, flow_path, render_entity_link, render_fields, render_minute, to_words,
 };
 use super::{approvals, decide};
 
-/// Renders one exception with its possible actions. `is_listed`: it is in a list with exceptions of other entities.
-pub(super) fn render_card(exception: &ExceptionInfo, may_decide: bool, is_listed: bool) -> Html {
+/// Renders one exception of a record, with its possible actions.
+pub(super) fn render_card(exception: &ExceptionInfo, may_decide: bool) -> Html {
+    html! { article { h3 { (render_plain(&exception.summary)) } (render_state(exception)) (render_ways(exception, may_decide, false)) } }
+}
+
+/// Renders the same for engineers: in its own words, with its data, and with inputs for JSON.
+pub(super) fn render_original(exception: &ExceptionInfo, may_decide: bool) -> Html {
     html! {
         article {
-            h3 { (describe(&exception.summary)) }
-            p.facts {
-                @if is_listed { span { (render_entity_link(&exception.entity)) } } @else { span { (class_title(&exception.class)) } }
-                @if let Some(first) = &exception.first_opened_at { span { "first " (render_minute(first)) } }
-                @if let Some(opened_at) = &exception.opened_at {
-                    span { @if exception.first_opened_at.is_some() { "again " } @else { "since " } (render_minute(opened_at)) }
-                }
-                @if exception.owner.is_empty() { span.nobody { "no owner" } }
-                @else { span { "owner " strong { (exception.owner) } } }
+            h3 { (exception.summary) }
+            (render_state(exception))
+            (render_ways(exception, may_decide, true))
+            dl.fields {
+                dt { "exception" } dd { (exception.id) }
+                dt { "correlation id" }
+                dd { a href=(flow_path(&exception.correlation_id)) { (exception.correlation_id) } }
             }
-            div.choices {
-                @if may_decide && is_hold(exception) && exception.forbidden.len() < 3 {
-                    a.button href=(decide::path(&exception.id)) { "Decide" }
-                } @else if may_decide && !is_hold(exception) {
-                    @for action in possible_actions(exception) { (render_action(exception, action, "")) }
-                }
-                details {
-                    summary { "Details" }
-                    dl.fields {
-                        dt { "exception" } dd { (exception.id) }
-                        dt { "correlation id" }
-                        dd { a href=(flow_path(&exception.correlation_id)) { (exception.correlation_id) } }
-                    }
-                    (render_fields(&exception.detail))
-                }
-            }
+            (render_fields(&exception.detail))
         }
+    }
+}
+
+fn render_state(exception: &ExceptionInfo) -> Html {
+    html! {
+        p.facts {
+            span { (class_title(&exception.class)) }
+            @if let Some(first) = &exception.first_opened_at { span { "first " (render_minute(first)) } }
+            @if let Some(opened_at) = &exception.opened_at {
+                span { @if exception.first_opened_at.is_some() { "again " } @else { "since " } (render_minute(opened_at)) }
+            }
+            @if exception.owner.is_empty() { span.nobody { "no owner" } }
+            @else { span { "owner " strong { (exception.owner) } } }
+        }
+    }
+}
+
+fn render_ways(exception: &ExceptionInfo, may_decide: bool, takes_json: bool) -> Html {
+    html! {
+        @if may_decide { div.choices {
+            @if is_hold(exception) && exception.forbidden.len() < 3 { a.button href=(decide::path(&exception.id)) { "Decide" } }
+            @if !is_hold(exception) || takes_json {
+                @for action in possible_actions(exception) { (render_action(exception, action, "", takes_json)) }
+            }
+        } }
     }
 }
 
@@ -54,7 +69,7 @@ fn is_hold(exception: &ExceptionInfo) -> bool {
 /// Renders the actions that every exception has. For a hold they follow its own choices, collapsed. `back` is the filter of the list to which a
 /// decision returns.
 pub(super) fn render_actions(exception: &ExceptionInfo, actions: &[&DecisionButton], back: &str) -> Html {
-    let ways = html! { @for action in actions { (render_action(exception, action, back)) } };
+    let ways = html! { @for action in actions { (render_action(exception, action, back, false)) } };
     html! {
         @if actions.is_empty() {}
         @else if exception.form.is_some() { details.others { summary { "Other ways to continue" } (ways) } }
@@ -62,14 +77,18 @@ pub(super) fn render_actions(exception: &ExceptionInfo, actions: &[&DecisionButt
     }
 }
 
-fn render_action(exception: &ExceptionInfo, action: &DecisionButton, back: &str) -> Html {
-    html! { details.act { summary { (name_action(exception, action, action.title)) } (render_action_form(exception, action, back)) } }
+fn render_action(exception: &ExceptionInfo, action: &DecisionButton, back: &str, takes_json: bool) -> Html {
+    html! { details.act { summary { (name_action(exception, action, action.title)) } (render_action_form(exception, action, back, takes_json)) } }
 }
 
 /// Returns the `usual` name of an action, or for a conflict one with the system whose value it chooses.
 fn name_action(exception: &ExceptionInfo, action: &DecisionButton, usual: &str) -> String {
     let side = [TAKE.title, KEEP.title].iter().position(|title| *title == action.title);
-    side.map_or_else(|| usual.to_owned(), |side| exception.name_sides()[side].clone())
+    let Some(name) = side.map(|side| exception.name_sides()[side].clone()) else { return usual.to_owned() };
+    let titled = name
+        .split_once(" from ")
+        .and_then(|(verb, system)| Some(format!("{verb} from {}", find_system(system)?)));
+    titled.unwrap_or(name)
 }
 
 /// Returns the actions that are possible for an exception.
@@ -177,7 +196,12 @@ const KEEP: DecisionButton = DecisionButton {
     button: "Keep the current value",
 };
 
-fn render_action_form(exception: &ExceptionInfo, action: &DecisionButton, back: &str) -> Html {
+fn render_action_form(
+    exception: &ExceptionInfo,
+    action: &DecisionButton,
+    back: &str,
+    takes_json: bool,
+) -> Html {
     if let Some(form) = exception.result_form.as_ref().filter(|_| action.title == RESOLVE.title) {
         let typed = decide::SubmittedValues::new(vec![(decide::BACK.to_owned(), back.to_owned())]);
         return done::render_form(exception, form, &typed, &BTreeMap::new());
@@ -192,7 +216,7 @@ fn render_action_form(exception: &ExceptionInfo, action: &DecisionButton, back: 
             }
             @if action.title == SEND_ON.title { (render_state_input(exception)) }
             @if action.title == CANCEL.title { input type="hidden" name="cancel" value="true"; }
-            @if !action.json.is_empty() { details {
+            @if takes_json && !action.json.is_empty() { details {
                 summary { "Advanced" }
                 label { (action.json) textarea.code name="json" rows="2" placeholder=(action.example) spellcheck="false" {} }
             } }
@@ -245,7 +269,7 @@ pub(super) fn render_confirmation(done: &str, id: &str, reason: Option<&str>) ->
     let class = if done == super::AGAIN { "done again" } else { "done" };
     html! {
         p class=(class) role="status" {
-            a href=(entity_path(of)) { (of) } " " (text)
+            (render_entity_link(of)) " " (text)
             @if let Some(reason) = reason { ": " (describe(reason)) " " a href=(decide::path(id)) { "Decide" } } @else if done == super::AGAIN { "." }
         }
     }

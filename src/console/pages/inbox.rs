@@ -1,8 +1,6 @@
 //! The inbox: open exceptions grouped by cause, with a panel to decide one of them and forms to decide many. It needs no script; the one that it
 //! has adds keys.
 
-use std::collections::HashMap;
-
 use axum::Router;
 use axum::extract::Form;
 use axum::http::{StatusCode, header};
@@ -10,9 +8,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::stream;
 use maud::{Html, html};
-use syncline_api::{
-    EntityInfo, ExceptionQuery, Inbox, ME, NOBODY, Refusal, TriageRequest, csv_head, csv_line,
-};
+use syncline_api::{EntityInfo, ExceptionQuery, ME, NOBODY, Refusal, TriageRequest, csv_head, csv_line};
 use syncline_base::problem::HttpProblem;
 use syncline_model::id::EntityId;
 
@@ -36,9 +32,6 @@ pub(super) use many::retry_each_on_newest;
 /// Exceptions shown of each cause, and of a single one.
 const OF_EACH: usize = 6;
 const OF_ONE: usize = 100;
-
-/// The longest time for which the names of records delay the page.
-const NAMES_WITHIN: std::time::Duration = std::time::Duration::from_secs(2);
 
 /// Exceptions read at a time for a file.
 const EXPORTED: usize = 1_000;
@@ -111,7 +104,13 @@ async fn show_inbox(
         (Some(done), Some(id), None) => exceptions::render_confirmation(&done, &id, reason.as_deref()),
         _ => Html::default(),
     };
-    let (address, names) = (to_address(&query), load_names(&backend, &inbox).await);
+    let listed: Vec<_> =
+        inbox.groups.iter().flat_map(|group| &group.items).map(|one| one.entity.clone()).collect();
+    let (address, names) = (to_address(&query), super::names::load_names(&backend, listed).await);
+    let facts = match &open {
+        Some(id) => super::entity::render_facts(&visitor, &backend, &to_entity(id)?).await,
+        None => Html::default(),
+    };
     let exception =
         opened.iter().flat_map(|entity| &entity.exceptions).find(|one| Some(&one.id) == open.as_ref());
     let offer = super::mappings::render_offers(&visitor, &backend, exception, &address).await;
@@ -123,26 +122,13 @@ async fn show_inbox(
             (list::render_head(&inbox, &query, &address))
             div.desk[open.is_some()] {
                 @if let (Some(id), Some(entity)) = (&open, &opened) {
-                    (panel::render_panel(entity, (id, &offer), &visitor, &address))
+                    (panel::render_panel((entity, &facts), (id, &offer), &visitor, &address))
                 }
                 (list::render_list(&inbox, &query, &visitor, (&address, open.as_deref()), &names))
             }
         }
     };
     Ok(super::navigation::reuse_counts(inbox.processes, || HtmlPage::new("Inbox", Some(&visitor), &content)))
-}
-
-/// Returns the names of the listed records. The inbox must open even while records cannot be read, and then has none.
-async fn load_names(backend: &Backend, inbox: &Inbox) -> HashMap<String, String> {
-    let ids: Vec<String> = inbox
-        .groups
-        .iter()
-        .flat_map(|group| &group.items)
-        .map(|exception| exception.entity.clone())
-        .collect();
-    let columns = tokio::time::timeout(NAMES_WITHIN, backend.operate.load_columns(&ids)).await;
-    let names = columns.ok().and_then(Result::ok).unwrap_or_default().into_iter().map(|columns| columns.name);
-    ids.into_iter().zip(names).filter(|(_, name)| !name.is_empty()).collect()
 }
 
 fn to_entity(exception: &str) -> Result<EntityId, HttpProblem> {

@@ -15,9 +15,10 @@ use syncline_model::id::EntityId;
 use super::decide::{self, CONFIRMED, NextStep, SubmittedValues};
 use super::exceptions::render_confirmation;
 use super::layout::{ErrorPage, HtmlPage};
-use super::locale::localize;
+use super::names::guess_name;
+use super::plain::{to_heading, to_plain};
 use super::visitor::{OptionalVisitor, check_same_site, render_sign_in_page};
-use super::words::{class_help, render_minute, to_words};
+use super::words::{class_help, render_minute};
 use crate::operations::{check_accepted, to_problem};
 use crate::{Backend, ConsoleState};
 
@@ -38,7 +39,7 @@ async fn show(
     match backend.operate.open_link(&link, who).await {
         Ok(Some(found)) => {
             let content = render_page(&found, &link, (&SubmittedValues::default(), None));
-            HtmlPage::new(&found.exception.summary, visitor.as_ref(), &content).into_response()
+            HtmlPage::new(&to_heading(&found.exception.summary), visitor.as_ref(), &content).into_response()
         }
         Ok(None) => render_sign_in_page(&backend.guard, &format!("{PATH}{link}"), None),
         Err(refusal) => refuse(refusal),
@@ -77,7 +78,7 @@ async fn decide_linked(
             Err(problem) => again(problem.status(), Some(problem.detail())),
         },
     };
-    let page = HtmlPage::new(&found.exception.summary, visitor.as_ref(), &content);
+    let page = HtmlPage::new(&to_heading(&found.exception.summary), visitor.as_ref(), &content);
     Ok(page.with_status(status).into_response())
 }
 
@@ -99,9 +100,9 @@ fn render_page(
     let LinkedException { who, exception } = found;
     let form = exception.form.clone().unwrap_or_default();
     html! {
-        h1 { (localize(&exception.summary)) }
+        h1 { (to_plain(&exception.summary)) }
         p.facts {
-            span { (to_words(&exception.entity).replacen('/', " ", 1)) }
+            span { (guess_name(&exception.entity)) }
             @if let Some(opened_at) = &exception.opened_at { span { "since " (render_minute(opened_at)) } }
             @if !exception.owner.is_empty() { span { "owner " strong { (exception.owner) } } }
         }

@@ -8,6 +8,7 @@ use syncline_api::{AgeingRow, AgeingTable, csv};
 
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::locale::Locale;
+use super::plain::render_plain;
 use super::visitor::Visitor;
 use super::words::encode;
 use crate::finance::find_finance;
@@ -30,8 +31,8 @@ async fn show(visitor: Visitor, backend: Backend) -> Result<HtmlPage, ErrorPage>
         div.top { h1 { "Receivables" } @if tables.as_ref().is_ok_and(|tables| !tables.is_empty()) { a href="/receivables.csv" { "Download as CSV" } } }
         p.quiet { "The open invoices and credit notes in the ERP now, by the days since they were due. Payments on account are not set off." }
         @match &tables {
-            Err(refusal) => p.said role="alert" { (refusal.to_string().replace('`', "")) },
-            Ok(tables) if tables.is_empty() => p.empty { "No ERP lists an open invoice. This page needs a connector with the operation list_receivables." },
+            Err(refusal) => p.said role="alert" { (render_plain(&refusal.to_string())) },
+            Ok(tables) if tables.is_empty() => p.empty { "No open invoices. They appear here once a connected ERP lists some." },
             Ok(tables) => @for table in tables { (render_table(table)) },
         }
     };

@@ -16,6 +16,7 @@ use syncline_base::problem::HttpProblem;
 
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::records::group_digits;
+use super::titles::name_system;
 use super::visitor::{Decider, Visitor};
 use super::words::{entity_path, render_entity_link as entity_link, render_minute, render_value, to_words};
 use crate::extractors::QueryParams;
@@ -115,7 +116,7 @@ fn render_page(
             _ => {}
         }
         @if compared.is_empty() {
-            p.empty { "Nothing is compared yet. Say in a connector's file how its records are read back: " code { "reconcile:" } "." }
+            p.empty { "Nothing is compared yet. An engineer can set that up for each system." }
         }
         @for of in compared { (render_system(of, may(&of.system))) }
         @if !runs.is_empty() { (render_history(runs)) }
@@ -129,7 +130,7 @@ fn render_system(of: &ComparedSystem, may: bool) -> Html {
     html! {
         section.card {
             h2.first {
-                (to_words(&of.process)) " in " (of.system) " "
+                (to_words(&of.process)) " in " (name_system(&of.system)) " "
                 @if of.run.is_empty() { span.pill { "Not compared yet" } }
                 @else if is_running { span.pill.now { "Comparing" } }
                 @else if open > 0 { span.pill.bad { (open) @if open == 1 { " differs" } @else { " differ" } } }
@@ -155,7 +156,7 @@ fn render_compare_form(of: &ComparedSystem) -> Html {
         form method="post" action="/reconciliations/check" {
             input type="hidden" name="system" value=(of.system);
             input type="hidden" name="process" value=(of.process);
-            button.second aria-label=(format!("Check now: {} in {}", to_words(&of.process), of.system)) { "Check now" }
+            button.second aria-label=(format!("Check now: {} in {}", to_words(&of.process), name_system(&of.system))) { "Check now" }
         }
     }
 }
@@ -185,7 +186,7 @@ fn render_differences(of: &ComparedSystem, may: bool) -> Html {
                     (button(Side::Theirs, "Take theirs"))
                 }
                 p.quiet {
-                    @if of.sides.contains(&Side::Ours) { "“Take ours” corrects " (of.system) ". " }
+                    @if of.sides.contains(&Side::Ours) { "“Take ours” corrects " (name_system(&of.system)) ". " }
                     @if of.sides.contains(&Side::Theirs) { "“Take theirs” corrects the record here." }
                 }
             }
@@ -253,7 +254,7 @@ fn render_history(runs: &[Reconciliation]) -> Html {
             tbody { @for run in runs {
                 tr {
                     td { (render_minute(&run.began)) }
-                    td { a href=(entity_path(&run.id)) { (to_words(&run.process)) " in " (run.system) } }
+                    td { a href=(entity_path(&run.id)) { (to_words(&run.process)) " in " (name_system(&run.system)) } }
                     td { (run.by) @if run.dry_run { " (only compared)" } }
                     td { @if run.status == "drifted" { strong { "needs a decision" } } @else { (run.status) } }
                     td.num { (group_digits(run.checked)) }

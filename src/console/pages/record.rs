@@ -10,20 +10,34 @@ use syncline_api::{
 
 use super::decide::{DECIDE, SubmittedValues, render_decision};
 use super::exceptions::render_card;
+use super::inbox::format::{capitalize, pluralize};
 use super::locale::localize;
+use super::names::render_name;
+use super::plain::{render_plain, shorten_hashes};
+use super::titles::is_helper;
 use super::words::{
     encode, render_entity_link, render_fields, render_minute, render_second, render_value, to_words,
 };
 
-/// Renders the heading: where the record belongs, its id and its state.
+/// Renders the heading: where the record belongs, its name and its state.
 pub(super) fn render_heading(overview: &RecordOverview) -> Html {
     let entity = &overview.entity;
     let kind = entity.id.split('/').next().unwrap_or_default();
     let (class, state) = to_pill(entity);
     html! {
-        p.quiet { a href="/records" { "Records" } " / " a href=(format!("/records?process={}", encode(kind))) { (overview.title) } }
-        h1 { (entity.id) " " span class=(class) { (to_words(state)) } }
+        (render_crumbs(kind))
+        h1 { (render_name(&entity.id)) " " span class=(class) { (to_words(state)) } }
         p.facts { span { "began " (render_minute(&entity.began_at)) } span { "in this state since " (render_minute(&entity.since)) } }
+    }
+}
+
+/// Renders the way to the list of a process's records. A helper has none.
+pub(super) fn render_crumbs(process: &str) -> Html {
+    html! {
+        nav.crumbs aria-label="Breadcrumb" {
+            a href="/records" { "Records" }
+            @if !is_helper(process) { span { "/" } a href=(format!("/records?process={}", encode(process))) { (capitalize(&pluralize(process))) } }
+        }
     }
 }
 
@@ -87,10 +101,10 @@ pub(super) fn render_open_exceptions(exceptions: &[ExceptionInfo], may_decide: b
                 @for exception in exceptions {
                     @match &exception.form {
                         Some(form) if may_decide && !form.choices.is_empty() => {
-                            h3 { (localize(&exception.summary)) }
+                            h3 { (render_plain(&exception.summary)) }
                             (render_decision(&exception.id, form, &SubmittedValues::default(), DECIDE))
                         }
-                        _ => (render_card(exception, may_decide, false)),
+                        _ => (render_card(exception, may_decide)),
                     }
                 }
             }
@@ -111,8 +125,8 @@ pub(super) fn render_systems(records: &[SystemRecord]) -> Html {
                         td { (record.record) }
                         td {
                             @match &record.link {
-                                Some(link) => a href=(link) rel="noreferrer" { (record.number) },
-                                None => (record.number),
+                                Some(link) => a href=(link) rel="noreferrer" { (shorten_hashes(&record.number)) },
+                                None => (shorten_hashes(&record.number)),
                             }
                         }
                         td { @if let Some(value) = &record.value { (localize(value)) } }
@@ -120,6 +134,26 @@ pub(super) fn render_systems(records: &[SystemRecord]) -> Html {
                     } } }
                 } }
             }
+        }
+    }
+}
+
+/// Renders the newest `entries` of a record's journal for finance.
+pub(super) fn render_story(entity: &EntityInfo, entries: &[TimelineEntry]) -> Html {
+    html! {
+        section {
+            div.top { h2 { "History" } p.quiet { "Newest first" } }
+            ol.story { @for (place, entry) in entries.iter().enumerate().rev() { li {
+                @let before = place.checked_sub(1).and_then(|before| entries.get(before));
+                p {
+                    (render_plain(describe(entry).trim_end_matches(", from entity").trim_end_matches(", asked for by entity")))
+                    @if before.is_some_and(|before| before.status != entry.status) { " → " strong { (to_words(&entry.status)) } }
+                    @if entry.verdict != "applied" { " " span.nobody { (entry.verdict) } }
+                }
+                @if let Some(problem) = &entry.problem { p.said { (render_plain(problem)) } }
+                p.when { (render_minute(&entry.at)) }
+            } } }
+            @if (entries.len() as u64) < entity.seq { p.quiet { "The tab for engineers has the older steps." } }
         }
     }
 }
@@ -166,7 +200,7 @@ pub(super) fn describe(entry: &TimelineEntry) -> String {
         "event" => format!("{}, from {}", entry.name.replace(['_', '.'], " "), entry.source),
         _ => entry.name.clone(),
     };
-    super::document::capitalize(&text)
+    capitalize(&text)
 }
 
 /// Describes the outcome of a call, from an entry named like `effect 3.0 create_invoice ok`.

@@ -12,6 +12,7 @@ use super::columns::{ColumnSet, ListOrder, ListRow, load_rows};
 use super::inbox::format::format_number;
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::locale::Locale;
+use super::names::{RecordNames, find_name, load_names};
 use super::visitor::Visitor;
 use super::words::{encode, entity_path, render_minute, to_words};
 use crate::Backend;
@@ -92,11 +93,22 @@ pub(super) async fn show_records(
             Some(skipped.saturating_add(ROWS)).filter(|next| *next < rows.len()).map(|next| next.to_string());
         (RecordList { next, ..list }, rows.into_iter().skip(skipped).take(ROWS).collect())
     } else {
-        let mut list = backend.operate.list(&query).await.map_err(to_problem)?;
+        let mut list = list_records(&backend, &query).await?;
         let rows = take_rows(&backend, &mut list, ROWS).await?;
         (list, rows)
     };
-    Ok(HtmlPage::new("Records", Some(&visitor), &render_page(&list, &rows, &filter)))
+    let ids: Vec<String> = rows.iter().map(|(record, _)| record.id.clone()).collect();
+    let names = load_names(&backend, ids).await;
+    Ok(HtmlPage::new("Records", Some(&visitor), &render_page(&list, (&rows, &names), &filter)))
+}
+
+/// Lists the records of a filter, without those of helper processes unless it names one.
+async fn list_records(backend: &Backend, query: &RecordQuery) -> Result<RecordList, HttpProblem> {
+    let list = match backend.operate.names() {
+        Some(names) => names.list_business_records(query).await,
+        None => backend.operate.list(query).await,
+    };
+    list.map_err(to_problem)
 }
 
 /// Removes the first `count` records from a list, and loads their columns. Under a filter by amount, they show the amount that it has compared.
@@ -120,7 +132,7 @@ async fn load_sorted(
     order: &ListOrder,
 ) -> Result<(RecordList, Vec<ListRow<EntitySummary>>), HttpProblem> {
     let query = RecordQuery { after: None, limit: SORTED_MAX, ..query };
-    let mut list = backend.operate.list(&query).await.map_err(to_problem)?;
+    let mut list = list_records(backend, &query).await?;
     if list.total > SORTED_MAX as u64 {
         let (total, max) = (format_number(list.total), format_number(SORTED_MAX as u64));
         return Err(HttpProblem::bad_request(format!(
@@ -153,7 +165,7 @@ pub(super) async fn export(
     let (list, rows) = if filter.order.0.is_some() {
         load_sorted(&backend, query, &filter.order).await?
     } else {
-        let mut list = backend.operate.list(&query).await.map_err(to_problem)?;
+        let mut list = list_records(&backend, &query).await?;
         let rows = take_rows(&backend, &mut list, EXPORTED_AT_ONCE).await?;
         (list, rows)
     };
@@ -189,7 +201,11 @@ fn title<'l>(list: &'l RecordList, record: &'l EntitySummary) -> &'l str {
     list.processes.get(kind).map_or(kind, |title| title)
 }
 
-fn render_page(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &RecordFilter) -> Html {
+fn render_page(
+    list: &RecordList,
+    (rows, names): (&[ListRow<EntitySummary>], &RecordNames),
+    filter: &RecordFilter,
+) -> Html {
     html! {
         div.top {
             h1 { "Records" }
@@ -208,7 +224,7 @@ fn render_page(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &Reco
                 p { a href="/records" { "Show all records" } }
             }
         } @else {
-            (render_table(list, rows, filter))
+            (render_table(list, (rows, names), filter))
         }
         @if let Some(next) = &list.next {
             p.pages { a.button href=(filter.path("/records", Some(next))) { "Next page" } }
@@ -216,7 +232,11 @@ fn render_page(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &Reco
     }
 }
 
-fn render_table(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &RecordFilter) -> Html {
+fn render_table(
+    list: &RecordList,
+    (rows, names): (&[ListRow<EntitySummary>], &RecordNames),
+    filter: &RecordFilter,
+) -> Html {
     let (shown, order) = (ColumnSet::of(rows, filter.process.is_some()), &filter.order);
     let path = RecordFilter { order: ListOrder::default(), ..filter.clone() }.path("/records", None);
     let heading = |label: &str| order.render_heading(&path, label, false);
@@ -228,11 +248,12 @@ fn render_table(list: &RecordList, rows: &[ListRow<EntitySummary>], filter: &Rec
                 (heading("State")) (heading("Last change"))
             } }
             tbody { @for (record, columns) in rows { tr {
-                @let key = record.id.split_once('/').filter(|_| filter.process.is_some()).map(|(_, key)| key);
-                td { a href=(entity_path(&record.id)) { (key.unwrap_or(&record.id)) } }
+                @let name = names.get(&record.id).and_then(Option::as_ref);
+                @let number = name.map(|name| &name.number).filter(|number| filter.process.is_some() && !number.is_empty());
+                td { a href=(entity_path(&record.id)) { @if let Some(number) = number { (number) } @else { (find_name(names, &record.id)) } } }
                 (shown.render_cells(columns))
                 @if filter.process.is_none() { td { (title(list, record)) } }
-                td { (to_words(&record.status)) }
+                td { (name.map_or_else(|| to_words(&record.status), |name| name.status.clone())) }
                 td { (render_minute(&record.updated_at)) }
             } } }
         } }

@@ -8,6 +8,8 @@ use syncline_base::problem::HttpProblem;
 
 use super::columns::{ColumnSet, ListOrder, ListRow, load_rows};
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
+use super::names::{RecordNames, find_name, load_names};
+use super::titles::{find_system, is_helper, to_noun};
 use super::visitor::Visitor;
 use super::words::{encode, entity_path, to_words};
 use crate::Backend;
@@ -29,7 +31,13 @@ pub(super) async fn search(
     let (text, order) = read_query(params)?;
     let limit = if order.0.is_some() { EXPORTED_MAX } else { FOUND };
     let (found, rows) = find_rows(&backend, (&text, &order), limit).await?;
-    Ok(HtmlPage::new("Search", Some(&visitor), &render_results((text.trim(), &order), &found, &rows)))
+    let ids: Vec<String> = rows.iter().map(|(record, _)| record.id.clone()).collect();
+    let names = load_names(&backend, ids).await;
+    Ok(HtmlPage::new(
+        "Search",
+        Some(&visitor),
+        &render_results((text.trim(), &order), &found, (&rows, &names)),
+    ))
 }
 
 /// Exports the results of a search (`GET /search.csv?q=…`).
@@ -66,6 +74,11 @@ async fn find_rows(
     limit: usize,
 ) -> Result<(SearchResults, Vec<ListRow<FoundRecord>>), HttpProblem> {
     let mut found = backend.operate.search(text, limit).await.map_err(to_problem)?;
+    // A helper's record shows only if it is asked for by its id, or if the field that has the text is its name.
+    found.items.retain(|record| {
+        let is_asked = text.contains(&record.id) || record.field.as_deref() == Some("name");
+        is_asked || record.exception.is_some() || !is_helper(record.id.split('/').next().unwrap_or_default())
+    });
     let rows = load_rows(backend, std::mem::take(&mut found.items), |record| &record.id).await?;
     let shown = ColumnSet::of(&rows, false);
     let rows = order.sort(rows, |(record, columns), label| match label {
@@ -89,7 +102,7 @@ fn read_query(mut params: QueryParams) -> Result<(String, ListOrder), HttpProble
 fn render_results(
     (text, order): (&str, &ListOrder),
     found: &SearchResults,
-    rows: &[ListRow<FoundRecord>],
+    (rows, names): (&[ListRow<FoundRecord>], &RecordNames),
 ) -> Html {
     let (shown, path) = (ColumnSet::of(rows, false), format!("/search?q={}", encode(text)));
     let sort = order.0.as_ref().map_or_default(|sort| format!("&sort={}", encode(sort)));
@@ -105,35 +118,36 @@ fn render_results(
         @if rows.is_empty() {
             div.empty {
                 p { "No results for “" (text) "”." }
-                p { "Try the beginning of an order, invoice or tracking number, of a name or an e-mail address." }
+                p { "Try the beginning of a number, a name or an email address, or a whole amount." }
             }
         } @else {
             p.quiet { "Results for “" (text) "”: " a href=(format!("/search.csv?q={}{sort}", encode(text))) download { "Download CSV" } }
             div.wide { table.sortable {
                 thead { tr { (heading("Record")) (shown.render_headings(order, &path)) (heading("Process")) (heading("State")) th { "Found by" } } }
-                tbody { @for row in rows { (render_row(row, &shown)) } }
+                tbody { @for row in rows { (render_row(row, &shown, names)) } }
             } }
             @if found.more { p.quiet { "There are more. Write more of the number or name to see fewer. The CSV file has up to " (EXPORTED_MAX) "." } }
         }
     }
 }
 
-fn render_row((record, columns): &ListRow<FoundRecord>, shown: &ColumnSet) -> Html {
+fn render_row((record, columns): &ListRow<FoundRecord>, shown: &ColumnSet, names: &RecordNames) -> Html {
+    let name = names.get(&record.id).and_then(Option::as_ref);
     html! {
         tr {
             td {
-                a href=(entity_path(&record.id)) { (record.id) }
+                a href=(entity_path(&record.id)) { (find_name(names, &record.id)) }
                 @if let Some(exception) = &record.exception {
                     br;
-                    a href=(exception_path(exception)) { "Needs a decision: " (exception) }
+                    a href=(exception_path(exception)) { "Needs a decision" }
                 }
             }
             (shown.render_cells(columns))
             td { (record.title) }
-            td { (to_words(record.ending.as_deref().unwrap_or(&record.status))) }
+            td { (name.map_or_else(|| to_words(record.ending.as_deref().unwrap_or(&record.status)), |name| name.status.clone())) }
             td {
                 @match (&record.field, &record.value) {
-                    (Some(field), Some(value)) => { span.quiet { (to_words(field)) } " " (value) },
+                    (Some(field), Some(value)) => { span.quiet { (name_field(field)) } " " (value) },
                     _ => span.quiet { "its own number" },
                 }
             }
@@ -141,8 +155,15 @@ fn render_row((record, columns): &ListRow<FoundRecord>, shown: &ColumnSet) -> Ht
     }
 }
 
+/// Names a field by its last part, and an id in another system by that system.
+fn name_field(path: &str) -> String {
+    let last = path.rsplit('.').next().unwrap_or(path);
+    let system = find_system(last).filter(|_| path.starts_with("ids."));
+    system.map_or_else(|| to_words(last), |system| format!("number in {system}"))
+}
+
 fn list_words(names: &[String]) -> String {
-    names.iter().map(|name| to_words(name)).collect::<Vec<_>>().join(", ")
+    names.iter().map(|name| to_noun(name)).collect::<Vec<_>>().join(", ")
 }
 
 /// Returns the path of the page of an exception, `kind/key#number`.

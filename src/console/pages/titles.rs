@@ -1,29 +1,98 @@
-//! Lets pages call a process such as `order_us` by its title.
+//! Lets pages call processes and systems by their titles: `order_us` is an "order (us)", and `debtor` a "buyer".
 
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
-use syncline_api::Operate;
+use syncline_api::{Operate, OperateNames, ProcessName};
+
+/// The titles of the program's own processes that finance would not understand.
+const PLAIN_TITLES: [(&str, &str); 9] = [
+    ("quarantine", "Unreadable message"),
+    ("poll", "Reading of changes"),
+    ("xref", "Link between systems"),
+    ("upkeep", "Background job"),
+    ("reconcile", "Comparison"),
+    ("balance", "Count of messages"),
+    ("record_brake", "Wave of changes"),
+    ("statement_chain", "Bank account"),
+    ("syncline_change", "Change in a system"),
+];
+
+#[derive(Default)]
+struct Titles {
+    /// Name and title of each process with `as`, the newest version last.
+    aliased: Vec<(String, String)>,
+    processes: Vec<ProcessName>,
+    systems: Vec<(String, String)>,
+}
 
 tokio::task_local! {
-    /// Name and title of each process with `as`, the newest version last.
-    static TITLES: Vec<(String, String)>;
+    static TITLES: Titles;
 }
 
 /// Makes the titles known while a request is answered.
 pub(super) async fn apply(State(node): State<Arc<dyn Operate>>, request: Request, next: Next) -> Response {
-    TITLES.scope(node.list_aliased_titles(), next.run(request)).await
+    let titles = Titles {
+        aliased: node.list_aliased_titles(),
+        processes: node.names().map_or_default(OperateNames::list_process_names),
+        systems: node.names().map_or_default(OperateNames::list_system_titles),
+    };
+    TITLES.scope(titles, next.run(request)).await
 }
 
-/// Returns the title of such a process as it is written within a sentence: `order (us)`.
+fn find_process(name: &str) -> Option<ProcessName> {
+    TITLES.try_with(|all| all.processes.iter().find(|process| process.name == name).cloned()).ok()?
+}
+
+/// Returns true if a word is the name of a process.
+pub(super) fn is_process(name: &str) -> bool {
+    find_process(name).is_some()
+}
+
+/// Returns true if a process is the program's own, or only does work for other processes.
+pub(super) fn is_helper(process: &str) -> bool {
+    find_process(process).is_some_and(|process| process.is_helper)
+}
+
+/// Returns the title that finance reads in place of that of one of the program's own processes.
+pub(super) fn find_plain_title(process: &str) -> Option<&'static str> {
+    PLAIN_TITLES.iter().find(|(name, _)| *name == process).map(|(_, title)| *title)
+}
+
+/// Returns the title of a connector.
+pub(super) fn find_system(connector: &str) -> Option<String> {
+    TITLES
+        .try_with(|all| {
+            all.systems.iter().find(|(name, _)| name == connector).map(|(_, title)| title.clone())
+        })
+        .ok()?
+}
+
+/// Returns the title of a connector, or else its name.
+pub(super) fn name_system(connector: &str) -> String {
+    find_system(connector).unwrap_or_else(|| connector.to_owned())
+}
+
+/// Returns the title of a process with `as` as it is written within a sentence: `order (us)`.
 pub(super) fn find_noun(process: &str) -> Option<String> {
-    let title = TITLES
-        .try_with(|all| all.iter().rfind(|(name, _)| name == process).map(|(_, title)| title.clone()))
-        .ok()??;
+    let title = TITLES.try_with(|all| all.aliased.iter().rfind(|(name, _)| name == process).cloned());
+    Some(to_lower(&title.ok()??.1))
+}
+
+/// Returns what one record of a process is called within a sentence. Any other word only loses its underscores.
+pub(super) fn to_noun(process: &str) -> String {
+    let title = find_plain_title(process).map(str::to_owned).or_else(|| Some(find_process(process)?.title));
+    title.map_or_else(|| super::words::to_words(process), |title| to_lower(&title).replace('_', " "))
+}
+
+/// Returns a title as it is written within a sentence. An abbreviation keeps its capitals.
+pub(super) fn to_lower(title: &str) -> String {
     let mut letters = title.chars();
-    let first = letters.next()?;
-    let is_abbreviation = letters.as_str().starts_with(char::is_uppercase);
-    Some(if is_abbreviation { title } else { first.to_lowercase().chain(letters).collect() })
+    let first = letters.next();
+    if letters.as_str().starts_with(char::is_uppercase) {
+        return title.to_owned();
+    }
+    first.into_iter().flat_map(char::to_lowercase).chain(letters).collect()
 }

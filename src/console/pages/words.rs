@@ -9,6 +9,7 @@ use syncline_model::money::MoneyAmount;
 use syncline_model::value::Value;
 
 use super::locale::Locale;
+pub(super) use super::names::render_link as render_entity_link;
 
 /// Characters that are not percent-encoded in a path or a query.
 const PLAIN: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
@@ -103,11 +104,6 @@ pub(super) fn encode(text: &str) -> String {
     utf8_percent_encode(text, PLAIN).to_string()
 }
 
-/// Renders a link to an entity.
-pub(super) fn render_entity_link(id: &str) -> Html {
-    html! { a href=(entity_path(id)) { (id) } }
-}
-
 /// Returns the path of the search for all entities with a correlation id.
 pub(super) fn flow_path(correlation_id: &str) -> String {
     format!("/search?q={}", encode(correlation_id))
@@ -142,8 +138,11 @@ pub(super) fn render_fields(json: &RawValue) -> Html {
     }
 }
 
-/// Objects inside objects that are shown as fields; deeper ones are shown as JSON.
+/// Objects inside objects that the pages for engineers show as fields; deeper ones are shown as JSON.
 const NESTED_MAX: usize = 3;
+
+/// The same for the values on the pages for finance.
+const PLAIN_NESTED_MAX: usize = 16;
 
 type JsonMembers<'j> = BTreeMap<String, &'j RawValue>;
 
@@ -159,7 +158,7 @@ fn list_fields(members: &JsonMembers<'_>, depth: usize) -> Html {
 
 /// Renders one value: numbers, money and days as the visitor writes them, an object as fields, a list of objects as a table.
 pub(super) fn render_value(json: &RawValue) -> Html {
-    render_nested(json, NESTED_MAX)
+    render_nested(json, PLAIN_NESTED_MAX)
 }
 
 fn render_nested(json: &RawValue, depth: usize) -> Html {
@@ -285,7 +284,7 @@ mod tests {
     #[test]
     fn ids_are_links_whatever_they_hold() {
         assert_eq!(entity_path("order/A/7 ?#<\"ä"), "/entities/order/A%2F7%20%3F%23%3C%22%C3%A4");
-        assert!(render_entity_link("order/<b>").into_string().contains(">order/&lt;b&gt;</a>"));
+        assert!(render_entity_link("order/<b>").into_string().contains(">Order &lt;b&gt;</a>"));
     }
 
     #[test]

@@ -118,6 +118,10 @@ def test_a_month_needs_no_terminal(site, tmp_path):
     play(site, "sign")
     assert "anna" in site.node.run_program("activity")
 
+    invoice = site.node.read_entity(f"invoice/{records[0]['invoice']}")["fields"]
+    links = [f"/dashboard/orders/{orders[0].read()['id']}", f"/model/sale.sale/{records[0]['sales_order_id']}"]
+    play(site, "read", number=codes[0], links=[*links, f"/model/account.invoice/{invoice['id']}"])
+
 
 def test_finance_keeps_the_tables_on_the_systems_pages(site):
     taxes = site.integration.folder / "tables/tryton_taxes.csv"

@@ -7,7 +7,8 @@ use syncline_api::{
 
 use super::name_month;
 use crate::pages::inbox::format::{capitalize, format_count, format_number};
-use crate::pages::locale::{Locale, localize};
+use crate::pages::locale::Locale;
+use crate::pages::plain::{shorten_hashes, to_plain};
 use crate::pages::words::render_minute;
 
 /// The styles of a report outside the console.
@@ -115,7 +116,7 @@ pub(super) fn render_report(report: &TieOutReport, view: &ReportView<'_>) -> Htm
         @for group in &groups { (render_group(report, group, view)) }
         @if !report.limits.is_empty() {
             h3 { "What this cannot show" }
-            ul.limits { @for limit in &report.limits { li { (limit) } } }
+            ul.limits { @for limit in &report.limits { li { (to_plain(limit)) } } }
         }
     }
 }
@@ -165,20 +166,22 @@ fn render_finding(report: &TieOutReport, finding: &TieOutFinding, view: &ReportV
     let rows: Vec<&str> = finding.effects.iter().filter_map(|effect| name_row(&effect.row)).collect();
     html! {
         li id=(to_anchor(report, finding)) {
-            p { span { (localize(&finding.summary)) } @if !finding.amount.is_empty() { strong { (format_stake(&finding.amount, &finding.currency)) } } }
+            p { span { (to_plain(&finding.summary)) } @if !finding.amount.is_empty() { strong { (format_stake(&finding.amount, &finding.currency)) } } }
             @if !finding.documents.is_empty() { ul.documents {
                 @for document in finding.documents.iter().take(view.listed_max) { (render_document(document)) }
                 @if finding.documents.len() > view.listed_max { li { "and " (format_number((finding.documents.len() - view.listed_max) as u64)) " more in the CSV file" } }
                 @if !rows.is_empty() { li.quiet { "Counts in: " (rows.join(" · ")) } }
             } }
-            @if !finding.note.is_empty() { p.quiet { (finding.note) } }
+            @if !finding.note.is_empty() { p.quiet { (to_plain(&finding.note)) } }
             ((view.render_actions)(&[finding]))
         }
     }
 }
 
 fn render_document(document: &FindingDocument) -> Html {
-    let name = format!("{} {}", document.kind, document.number);
+    // A line of a statement is known by its day, amount and text, which follow.
+    let number = if document.kind == "transfer" { String::new() } else { shorten_hashes(&document.number) };
+    let name = format!("{} {number}", document.kind).trim_end().to_owned();
     html! {
         li {
             (capitalize(&document.system)) ": "
@@ -186,7 +189,7 @@ fn render_document(document: &FindingDocument) -> Html {
             span.quiet {
                 " · " (Locale::current().format_day(&document.day))
                 @if !document.amount.is_empty() { " · " (format_stake(&document.amount, &document.currency)) }
-                @if !document.text.is_empty() { " · " q { (document.text) } }
+                @if !document.text.is_empty() { " · " q { (shorten_hashes(&document.text)) } }
             }
         }
     }

@@ -147,7 +147,7 @@ pub(super) fn render_changes(list: &CloseChecklist) -> Html {
                 tbody { @for change in list.changes.iter().take(CHANGES_MAX) { (render_change(&list.to_name(), change)) } }
             }
             @if list.changes.len() > CHANGES_MAX {
-                p.quiet { "The first " (CHANGES_MAX) " of " (format_number(list.changes.len() as u64)) ". " code { "syncline close --changes" } " lists all." }
+                p.quiet { "The first " (CHANGES_MAX) " of " (format_number(list.changes.len() as u64)) ". An engineer can list all." }
             }
         } }
     }

@@ -37,16 +37,8 @@ pub(super) fn render_coverage(coverage: &[CloseCoverage]) -> Html {
     let covered: Vec<_> =
         coverage.iter().filter(|one| one.left_out.is_none()).map(|one| pluralize(&one.process)).collect();
     html! {
-        h2 { "What this close covers" }
-        ul.checks.covers {
-            @if covered.is_empty() { li.warn { "No process is set up for the close. Add " code { "close" } " to those with money." } }
-            @else { li.good { strong { "Covered: " } (covered.join(", ")) ", unreadable messages, and open items from earlier months." } }
-            li {
-                strong { "Not covered: " }
-                @for one in coverage { @if let Some(why) = &one.left_out { (pluralize(&one.process)) " (" (why.trim_end_matches('.')) "); " } }
-                "bookings that no system has reported to Syncline."
-            }
-        }
+        @if covered.is_empty() { p.notice { "No process is set up for the close yet. An engineer can add those that move money." } }
+        @else { p.quiet { "These figures cover only " (covered.join(", ")) ", unreadable messages and open items from earlier months, as the systems have reported them to Syncline." } }
     }
 }
 

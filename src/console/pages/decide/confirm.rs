@@ -9,6 +9,7 @@ use crate::Backend;
 use crate::operations::to_problem;
 use crate::pages::inbox::format::money;
 use crate::pages::locale::localize;
+use crate::pages::plain::{render_plain, shorten_hashes};
 use crate::pages::words::render_entity_link;
 
 /// The next step for a submitted form.
@@ -83,8 +84,8 @@ pub(in crate::pages) fn render_result(entity: &str, result: &DecisionResult) -> 
             @for record in &result.booked {
                 " " (record.system) " has booked " (record.record) " "
                 @match &record.link {
-                    Some(link) => a href=(link) rel="noreferrer" { (record.number) },
-                    None => strong { (record.number) },
+                    Some(link) => a href=(link) rel="noreferrer" { (shorten_hashes(&record.number)) },
+                    None => strong { (shorten_hashes(&record.number)) },
                 }
                 @if let Some(value) = &record.value { " for " (localize(value)) }
                 "."
@@ -93,7 +94,7 @@ pub(in crate::pages) fn render_result(entity: &str, result: &DecisionResult) -> 
                 " Waiting for " (result.waiting_for.join(" and ")) ". Syncline keeps trying: do not send it again."
             }
             @if let Some(again) = &result.again {
-                " It needs you again: " (localize(&again.reason)) " " a href=(super::path(&again.exception)) { "Decide" }
+                " It needs you again: " (render_plain(&again.reason)) " " a href=(super::path(&again.exception)) { "Decide" }
             }
         }
     }

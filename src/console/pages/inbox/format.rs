@@ -1,12 +1,13 @@
 //! Amounts, ages and counts in the inbox.
 
-use syncline_api::{ExceptionInfo, FailedCall, Money};
+use syncline_api::{ExceptionInfo, Money};
 use syncline_model::time::Timestamp;
 
 use crate::pages::board::format_duration;
 pub(in crate::pages) use crate::pages::document::capitalize;
-use crate::pages::locale::{Locale, localize};
-use crate::pages::words::to_words;
+use crate::pages::locale::Locale;
+pub(in crate::pages) use crate::pages::plain::to_plain as describe;
+use crate::pages::titles::to_noun;
 
 /// Formats an exact amount as the visitor writes it.
 pub(in crate::pages) fn money(money: &Money) -> String {
@@ -39,24 +40,18 @@ pub(in crate::pages) fn format_number(number: u64) -> String {
 /// Formats a number of instances: `24 orders`.
 pub(in crate::pages) fn format_count(count: u64, process: &str) -> String {
     let name = if process == "quarantine" { "message" } else { process };
-    format!("{} {}", format_number(count), if count == 1 { to_words(name) } else { pluralize(name) })
+    format!("{} {}", format_number(count), if count == 1 { to_noun(name) } else { pluralize(name) })
 }
 
 /// Returns the plural of a process's name: `shop orders`.
 pub(in crate::pages) fn pluralize(process: &str) -> String {
-    let name = to_words(process);
-    let (name, remark) = name.split_at(name.find(" (").unwrap_or(name.len()));
+    let name = to_noun(process);
+    let end = [" (", " of ", " in ", " between "].iter().filter_map(|end| name.find(end)).min();
+    let (name, remark) = name.split_at(end.unwrap_or(name.len()));
     if name.ends_with("es") {
         return format!("{name}{remark}");
     }
     name.strip_suffix('y').map_or_else(|| format!("{name}s{remark}"), |stem| format!("{stem}ies{remark}"))
-}
-
-/// Returns the summary of an exception for a page: with the visitor's amounts, without backticks, and with a failed call in words.
-pub(in crate::pages) fn describe(summary: &str) -> String {
-    let call = FailedCall::parse(summary)
-        .map(|call| format!("{} failed: {}", capitalize(&to_words(call.effect)), call.detail));
-    localize(&call.as_deref().unwrap_or(summary).replace('`', ""))
 }
 
 /// Returns the initials of a person, for small places.
@@ -81,7 +76,7 @@ pub(super) fn distinguish(summary: &str, cause: &str, key: &str) -> String {
     }
     own.push(rest);
     own.retain(|part| !part.trim().is_empty() && *part != key);
-    own.iter().map(|part| part.trim()).collect::<Vec<_>>().join(", ")
+    own.iter().map(|part| part.trim_start_matches(':').trim()).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]
@@ -96,7 +91,7 @@ mod tests {
         assert_eq!(distinguish("no account", cause, "SO-1"), "no account");
         assert_eq!(distinguish("account A is gone", cause, "SO-1"), "account A is gone");
         assert_eq!(distinguish("tax class missing", "tax class missing", "SO-1"), "");
-        assert_eq!(distinguish("blocked: because", "blocked", "SO-1"), ": because");
+        assert_eq!(distinguish("blocked: because", "blocked", "SO-1"), "because");
         assert_eq!(distinguish("anything", "", "SO-1"), "anything");
     }
 

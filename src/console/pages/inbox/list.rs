@@ -1,7 +1,5 @@
 //! The list of the inbox: views, filter, and the exceptions of each cause.
 
-use std::collections::HashMap;
-
 use maud::{Html, html};
 use syncline_api::{CauseGroup, ExceptionInfo, ExceptionQuery, FailedCall, Inbox, ME, NOBODY, TriageInfo};
 
@@ -11,7 +9,10 @@ use super::format::{
 };
 use super::{MANY_MAX, OF_ONE, to_address};
 use crate::pages::locale::Locale;
+use crate::pages::names::{RecordNames, find_name};
 use crate::pages::navigation::has_delays;
+use crate::pages::plain::{is_shortened, to_heading};
+use crate::pages::titles::to_noun;
 use crate::pages::visitor::Visitor;
 use crate::pages::words::{CLASSES, class_title, encode, render_minute, to_words};
 
@@ -93,6 +94,7 @@ fn render_chips(query: &ExceptionQuery) -> Html {
     let shown = |name: &str, value: &str| match name {
         "cause" if value.bytes().all(|byte| byte.is_ascii_hexdigit()) => String::new(),
         "class" => format!(": {}", class_title(value)),
+        "kind" => format!(": {}", to_noun(value)),
         _ => format!(": {}", to_words(value)),
     };
     html! {
@@ -124,6 +126,10 @@ fn render_filter(inbox: &Inbox, query: &ExceptionQuery) -> Html {
     let counted = |(name, count): (&String, &u64)| {
         (name.clone(), format!("{} ({})", to_words(name), format_number(*count)))
     };
+    let processes = inbox
+        .processes
+        .iter()
+        .map(|(name, count)| (name.clone(), format!("{} ({})", to_noun(name), format_number(*count))));
     let owners = inbox.owners.iter().filter(|(name, _)| !name.is_empty()).map(counted).collect();
     let classes = CLASSES.iter().map(|class| (class.word.to_owned(), class.title.to_owned())).collect();
     let format = |amount: Option<&str>| amount.map(|amount| Locale::current().format_input(amount));
@@ -135,12 +141,12 @@ fn render_filter(inbox: &Inbox, query: &ExceptionQuery) -> Html {
             summary { "Filter" }
             form action="/exceptions" {
                 (options("Owner", "owner", query.owner.as_deref(), owners))
-                (options("Process", "kind", query.kind.as_deref(), inbox.processes.iter().map(counted).collect()))
+                (options("Process", "kind", query.kind.as_deref(), processes.collect()))
                 (options("Kind", "class", query.class.as_deref(), classes))
                 (input("Amount from", "amount_from", format(query.amount_from.as_deref()).as_deref(), "100"))
                 (input("Amount to", "amount_to", format(query.amount_to.as_deref()).as_deref(), "5000"))
                 (input("Older than", "older_than", query.older_than.as_deref(), "3d"))
-                (input("State", "state", query.state.as_deref(), "tax_hold"))
+                (input("State", "state", query.state.as_deref(), "held"))
                 (input("Tag", "tag", query.tag.as_deref(), "urgent"))
                 @for (name, value) in [("assignee", &query.assignee), ("snoozed", &query.snoozed)] {
                     @if let Some(value) = value { input type="hidden" name=(name) value=(value); }
@@ -152,13 +158,13 @@ fn render_filter(inbox: &Inbox, query: &ExceptionQuery) -> Html {
 }
 
 /// Renders the exceptions by cause, in a form that acts on those that are ticked. `place`: the filter as it is in the address, and the exception
-/// that the panel shows. `names` has the customer or other name of each record.
+/// that the panel shows. `names` has the names of the records.
 pub(super) fn render_list(
     inbox: &Inbox,
     query: &ExceptionQuery,
     visitor: &Visitor,
     place: (&str, Option<&str>),
-    names: &HashMap<String, String>,
+    names: &RecordNames,
 ) -> Html {
     if inbox.groups.is_empty() {
         return render_empty(query);
@@ -202,7 +208,7 @@ fn render_rows(
     query: &ExceptionQuery,
     may_decide: bool,
     (address, open): (&str, Option<&str>),
-    names: &HashMap<String, String>,
+    names: &RecordNames,
 ) -> Html {
     let of_group = ExceptionQuery { cause: Some(group.key.clone()), ..query.clone() };
     let title = if group.title.is_empty() { &group.cause } else { &group.title };
@@ -212,7 +218,7 @@ fn render_rows(
     html! {
         tbody {
             tr.group { td colspan=(columns) { div {
-                h2 { (title) }
+                h2 { (to_heading(title)) }
                 p.quiet {
                     (class_title(&group.class)) " · " (format_count(group.count, &group.process))
                     @if !group.amounts.is_empty() { " · " (format_sums(&group.amounts)) }
@@ -226,7 +232,7 @@ fn render_rows(
             } } }
             @for exception in &group.items {
                 @let path = format!("/exceptions?{address}{}open={}#open", if address.is_empty() { "" } else { "&" }, encode(&exception.id));
-                (render_row(exception, (title, names.get(&exception.entity)), &path, open == Some(&*exception.id), (may_decide, &inbox.as_of)))
+                (render_row(exception, (title, names), &path, open == Some(&*exception.id), (may_decide, &inbox.as_of)))
             }
             @if !is_all_shown {
                 tr { td colspan=(columns) { a href=(inbox_path(&of_group)) { "Show " (format_number(group.count - shown)) " more" } } }
@@ -253,24 +259,26 @@ fn bulk_button_label(group: &CauseGroup) -> String {
 
 fn render_row(
     exception: &ExceptionInfo,
-    (title, name): (&str, Option<&String>),
+    (title, names): (&str, &RecordNames),
     path: &str,
     is_open: bool,
     (may_decide, now): (bool, &str),
 ) -> Html {
     let (_, key) = exception.entity.split_once('/').unwrap_or(("", &exception.entity));
     let triage = exception.triage.clone().unwrap_or_default();
+    let name = find_name(names, &exception.entity);
+    let party = names.get(&exception.entity).and_then(Option::as_ref).map(|known| &known.party);
     html! {
         tr.on[is_open] {
             @if may_decide {
-                td.tick { input type="checkbox" name="id" value=(exception.id) aria-label=(format!("Select {key}")); }
+                td.tick { input type="checkbox" name="id" value=(exception.id) aria-label=(format!("Select {name}")); }
             }
             td {
-                a.key id=(exception.id) href=(path) aria-current=[is_open.then_some("true")] { (key) }
-                @if let Some(name) = name { " " span { (name) } }
+                a.key id=(exception.id) href=(path) aria-current=[is_open.then_some("true")] { (name) }
+                @if let Some(party) = party.filter(|party| !name.contains(&**party)) { " " span { (party) } }
                 (render_marks(&triage))
-                @let own = FailedCall::parse(&exception.summary).map_or_else(|| distinguish(&exception.summary, title, key), |call| call.detail.to_owned());
-                @if !own.is_empty() { " " span.quiet { (describe(&own)) } }
+                @let own = describe_own(&exception.summary, title, key);
+                @if !own.is_empty() { " " span.quiet { (own) } }
             }
             td.num { @if let Some(amount) = &exception.amount { (money(amount)) } }
             td.wide-only { time datetime=(problem_start(exception)) title=(problem_start(exception)) { (format_age(problem_start(exception), now)) } }
@@ -279,6 +287,15 @@ fn render_row(
                 @else { span.who title=(triage.assignee) aria-hidden="true" { (initials(&triage.assignee)) } " " (triage.assignee) }
             }
         }
+    }
+}
+
+/// Returns what a row says beyond the `title` of its group.
+fn describe_own(summary: &str, title: &str, key: &str) -> String {
+    match FailedCall::parse(summary) {
+        Some(call) => describe(call.detail),
+        None if is_shortened(summary) => distinguish(&to_heading(summary), &to_heading(title), key),
+        None => distinguish(&describe(summary), &describe(title), key),
     }
 }
 

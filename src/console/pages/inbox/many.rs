@@ -17,6 +17,8 @@ use crate::pages::decide::{self, ASK, BACK, REASON, SET, SubmittedValues};
 use crate::pages::exceptions::needs_confirmation;
 use crate::pages::layout::{ErrorPage, HtmlPage};
 use crate::pages::mappings::render_offers;
+use crate::pages::names::{guess_name, render_name};
+use crate::pages::plain::render_plain;
 use crate::pages::visitor::{Decider, Visitor};
 pub(in crate::pages) use decision::retry_each_on_newest;
 pub(super) use decision::{decide, retry_each};
@@ -208,11 +210,10 @@ fn render_form(members: &[ChosenException], typed: &SubmittedValues) -> Html {
 }
 
 fn render_row(ChosenException { exception, seen }: &ChosenException) -> Html {
-    let (_, key) = exception.entity.split_once('/').unwrap_or(("", &exception.entity));
     html! {
         tr {
-            td.tick { input type="checkbox" name="each" value=(format!("{seen} {}", exception.id)) checked aria-label=(format!("Include {key}")); }
-            td { a.key href=(decide::path(&exception.id)) { (key) } " " span.quiet { (super::format::describe(&exception.summary)) } }
+            td.tick { input type="checkbox" name="each" value=(format!("{seen} {}", exception.id)) checked aria-label=(format!("Include {}", guess_name(&exception.entity))); }
+            td { a.key href=(decide::path(&exception.id)) { (render_name(&exception.entity)) } " " span.quiet { (render_plain(&exception.summary)) } }
             td.num { @if let Some(amount) = &exception.amount { (money(amount)) } }
         }
     }

@@ -2,30 +2,30 @@
 
 use maud::{Html, html};
 use syncline_api::{EntityInfo, ExceptionInfo};
+use syncline_model::builtin::letter::ENTITY;
 
-use super::format::describe;
 use super::list::{render_marks, render_triage_fields};
 use crate::pages::approvals;
 use crate::pages::decide::{self, BACK, SubmittedValues};
 use crate::pages::exceptions::{possible_actions, render_actions};
+use crate::pages::plain::render_plain;
+use crate::pages::titles::name_system;
 use crate::pages::visitor::Visitor;
-use crate::pages::words::{
-    class_help, encode, entity_path, render_entity_link as entity_link, render_minute, to_words,
-};
+use crate::pages::words::{class_help, encode, render_entity_link as entity_link, render_minute, to_words};
 
-/// Renders the panel of the exception `id`. `offer` is that of a newer version, and `address` the filter of the page.
+/// Renders the panel of the exception `id`. `facts` are the values of its record, `offer` is that of a newer version, and `address` the filter of the page.
 pub(super) fn render_panel(
-    entity: &EntityInfo,
+    (entity, facts): (&EntityInfo, &Html),
     (id, offer): (&str, &Html),
     visitor: &Visitor,
     address: &str,
 ) -> Html {
     let open = entity.exceptions.iter().find(|exception| exception.id == id);
     html! {
-        aside.card.detail id="open" tabindex="-1" aria-label=(entity.id) {
+        aside.card.detail id="open" tabindex="-1" aria-label="Selected exception" {
             p.close { a href=(format!("/exceptions?{address}#{}", encode(id))) { "Close" } }
             @match open {
-                Some(exception) => (render_content(entity, (exception, offer), visitor, address)),
+                Some(exception) => (render_content((entity, facts), (exception, offer), visitor, address)),
                 None => p { (entity_link(&entity.id)) " is no longer in the inbox: this has been dealt with." },
             }
         }
@@ -33,7 +33,7 @@ pub(super) fn render_panel(
 }
 
 fn render_content(
-    entity: &EntityInfo,
+    (entity, facts): (&EntityInfo, &Html),
     (exception, offer): (&ExceptionInfo, &Html),
     visitor: &Visitor,
     address: &str,
@@ -41,21 +41,19 @@ fn render_content(
     let typed = SubmittedValues::new(vec![(BACK.to_owned(), address.to_owned())]);
     let triage = exception.triage.clone().unwrap_or_default();
     html! {
-        h2 { (describe(&exception.summary)) }
+        h2 { (render_plain(&exception.summary)) }
         p.quiet { (entity_link(&entity.id)) " · " (to_words(&entity.status)) @if !exception.owner.is_empty() { " · " (exception.owner) } }
         p { (class_help(&exception.class)) }
         @if let Some(why) = exception.forbidden.get("decide").filter(|_| visitor.may_decide) {
             p.quiet { "You cannot decide this: " (why) }
         }
         @if let Some(path) = approvals::path(&exception.id) { p { a.button href=(path) { "Approve or reject" } } }
-        @if visitor.may_decide && matches!(&*exception.class, "mapping" | "quarantine") {
-            p { a href={ (entity_path(&entity.id)) "/debug" } { "Why it stopped, for engineers" } }
-        }
         (offer)
         @if visitor.may_decide {
             @if let Some(form) = exception.form.as_ref().filter(|form| !form.choices.is_empty()) { (decide::render_decision(&exception.id, form, &typed, decide::DECIDE)) }
             (render_actions(exception, &possible_actions(exception), address))
         }
+        section.facts-of { (facts) }
         section {
             h3 { "Who and when" }
             p { @if triage.assignee.is_empty() { "Unassigned" } @else { "Assigned to " strong { (triage.assignee) } } (render_marks(&triage)) }
@@ -83,21 +81,9 @@ fn return_address(id: &str, address: &str) -> String {
     format!("{address}{}open={}", if address.is_empty() { "" } else { "&" }, encode(id))
 }
 
-/// Renders the steps that are done, and those that wait for another system.
+/// Renders the steps that wait for another system.
 fn render_progress(entity: &EntityInfo) -> Html {
-    html! {
-        @if !entity.steps.is_empty() || !entity.pending.is_empty() {
-            section {
-                h3 { "Where it stands" }
-                table { tbody {
-                    @for step in &entity.steps {
-                        tr { td { (to_words(&step.name)) } td.num { @if step.undone { span.pill { "Undone" } } @else { span.pill.good { "Done" } } } }
-                    }
-                    @for call in &entity.pending {
-                        tr { td { (to_words(&call.name)) } td.num { span.pill.warn { "Waiting for " (call.connector) } } }
-                    }
-                } }
-            }
-        }
-    }
+    let calls = entity.pending.iter().filter(|call| call.connector != ENTITY);
+    let waiting = calls.map(|call| (to_words(&call.name), name_system(&call.connector)));
+    html! { @for (step, system) in waiting { p { span.pill.warn { "Waiting for " (system) } " " (step) } } }
 }

@@ -48,7 +48,7 @@ async fn the_page_says_who_did_what_when_and_why() {
         "Refused",
         "€12.50",
         "<strong>&lt;i&gt;</strong>",
-        "<a href=\"/entities/order/SO-1001\">order/SO-1001</a>",
+        "<a href=\"/entities/order/SO-1001\">Order SO-1001</a>",
         "href=\"/activity.csv?by=anna&amp;verb=retry\"",
         "href=\"/activity?by=anna&amp;verb=retry&amp;after=7%3Aorder%2FSO-1001%237\">Older</a>",
         "<option value=\"retry\" selected>",

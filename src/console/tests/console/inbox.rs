@@ -101,11 +101,11 @@ async fn the_inbox_shows_causes_with_true_totals_and_amounts() {
             "oldest 3 d",
             "aria-current=\"page\">Everyone <span>5,019</span></a>",
             "href=\"/exceptions?assignee=me\">Assigned to me <span>6</span></a>",
-            "<h2>tax class missing on SKU-1</h2>",
+            "<h2>Tax class missing on SKU-1</h2>",
             "Needs a decision · 5,018 orders · €1,120.50 · tax-desk",
             "href=\"/exceptions/many?cause=0123456789ab\">Decide the oldest 200</a>",
             "href=\"/exceptions?cause=0123456789ab\">Show 5,016 more</a>",
-            "href=\"/exceptions?open=order%2FSO-1001%232#open\">SO-1001</a>",
+            "href=\"/exceptions?open=order%2FSO-1001%232#open\">Order SO-1001</a>",
             "<td class=\"num\">€1,120.50</td>",
             "3 h 12 min",
             "anna.b",
@@ -140,7 +140,7 @@ async fn a_row_opens_a_panel_from_which_one_returns_to_the_same_list() {
         "<select name=\"set.lines[0].tax_class\">",
         "Other ways to continue",
         "<p>Unassigned",
-        "<td>tax</td><td class=\"num\"><span class=\"pill good\">Done</span>",
+        "<dt>Total</dt>",
         "Waiting for erp",
     ];
     page(&answer, 200, &holds);

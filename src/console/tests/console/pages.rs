@@ -182,7 +182,7 @@ async fn objectives_are_shown_with_what_is_left_of_their_error_budgets() {
         "<span class=\"nobody\">1 too late</span>",
         "2 still open",
         "<strong class=\"nobody\">the error budget is spent</strong>",
-        "Longest wait: <a href=\"/entities/order/SO-1001\">order/SO-1001</a>",
+        "Longest wait: <a href=\"/entities/order/SO-1001\">Order SO-1001</a>",
     ];
     page(&answer, 200, &holds);
     let guarded = Console::with_tokens(Fake::default());
@@ -200,7 +200,7 @@ async fn drift_is_shown_by_kind_with_the_entities_that_wait() {
         "12 held",
         "11 waiting",
         "should be number &lt;b&gt;",
-        "<a href=\"/entities/order/SO-1044\">order/SO-1044</a>",
+        "<a href=\"/entities/order/SO-1044\">Order SO-1044</a>",
         "<h3><code>/data/Tier__c</code></h3>",
         "<a href=\"/drift\" aria-current=\"page\">Drift</a>",
     ];
@@ -285,8 +285,8 @@ async fn an_entity_shows_its_state_and_its_history() {
         &console.get("/entities/order/A%2F7%20%3Cb%3E").await,
         200,
         &[
-            "<h1>order/A/7 &lt;b&gt; <span class=\"pill bad\">awaiting invoice</span></h1>",
-            "<a href=\"/records?process=order\">Order to cash</a>",
+            "<h1><span>Order A/7 &lt;b&gt;</span> <span class=\"pill bad\">awaiting invoice</span></h1>",
+            "<a href=\"/records?process=order\">Orders</a>",
             "<li class=\"held\" aria-current=\"step\">awaiting invoice<small>needs a decision</small></li>",
             "<li class=\"ahead\">completed<small>to come</small></li>",
             "<a href=\"https://erp.example.com/orders/7?a=1&amp;b=2\" rel=\"noreferrer\">SO10060</a>",
@@ -294,18 +294,26 @@ async fn an_entity_shows_its_state_and_its_history() {
             "Opportunity won, from crm",
             // A hold's form is on this page, so that nobody has to look for it.
             "name=\"choice\" value=\"Save and continue\"",
-            "<dt>customer</dt><dd>Müller &amp; Söhne &lt;GmbH&gt;</dd>",
-            "<dt>total</dt><dd>1000000000000000.10</dd>",
-            "<td>503: maintenance window</td>",
-            "<td>customer</td><td>crm</td><td>hold</td><td>shop</td>",
-            "<dt>erp</dt><dd><span class=\"nobody\">failed</span> since ",
-            "&lt;script&gt;alert(1)&lt;/script&gt;",
+            "<dt>Customer</dt><dd>Müller &amp; Söhne &lt;GmbH&gt;</dd>",
             "<p class=\"said\">the order is closed</p>",
+            "/data\">For engineers</a>",
         ],
     );
     assert_eq!(
         console.fake.requests(),
         ["overview order/A/7 <b>", "timeline order/A/7 <b> from 1 limit 50", "connectors"]
+    );
+    page(
+        &console.get("/entities/order/A%2F7%20%3Cb%3E/data").await,
+        200,
+        &[
+            "<dt>total</dt><dd>1000000000000000.10</dd>",
+            "<td>503: maintenance window</td>",
+            "<td>customer</td><td>crm</td><td>hold</td><td>shop</td>",
+            "<dt>erp</dt><dd><span class=\"nobody\">failed</span> since ",
+            "&lt;script&gt;alert(1)&lt;/script&gt;",
+            "Fields to correct first, as JSON",
+        ],
     );
     page(&console.get("/entities/order/%FF").await, 400, &["Invalid request"]);
     page(&console.get("/entities/order/A?from=x").await, 400, &["<code>from</code> is not a record"]);
@@ -377,7 +385,7 @@ async fn a_decision_is_passed_on_and_leads_back_to_the_list() {
         let asked = console.fake.requests().pop().expect("it was asked");
         let json = r#"Some("{\"total\":10.00}")"#;
         assert_eq!(asked, format!("{what} order/SO-1001#1 by local: unblocked {option} {json}"));
-        page(&console.get(&to).await, 200, &["href=\"/entities/order/SO-1001\">order/SO-1001</a>"]);
+        page(&console.get(&to).await, 200, &["href=\"/entities/order/SO-1001\">Order SO-1001</a>"]);
     }
     for (sent, how) in [("to=tax+check", "to tax check"), ("cancel=true", "cancel")] {
         let sent = format!("{DECISION}&{sent}");
@@ -412,7 +420,7 @@ async fn a_hold_has_a_page_with_its_form_and_its_choices_as_buttons() {
     let answer = console.get(HOLD).await;
     let holds = [
         "<h1>tax class missing on SKU-1</h1>",
-        "<a href=\"/entities/order/SO-1001\">order/SO-1001</a>",
+        "<a href=\"/entities/order/SO-1001\">Order SO-1001</a>",
         "<legend>Tax class</legend>",
         "As in &lt;the&gt; catalogue.",
         "<span>SKU-&lt;2&gt;</span>",
@@ -424,12 +432,12 @@ async fn a_hold_has_a_page_with_its_form_and_its_choices_as_buttons() {
         "name=\"ask.fee\"",
         "<textarea name=\"reason\" required",
         "<button name=\"choice\" value=\"Approve\">Approve</button>",
-        "<dt>total</dt>",
+        "<dt>Total</dt>",
         "Other ways to continue",
     ];
     page(&answer, 200, &holds);
     page(&console.get("/exceptions/order/SO-1001/1").await, 200, &["Not delivered", "Mark as done"]);
-    page(&console.get("/exceptions/order/SO-1001/9").await, 404, &["order/SO-1001#9 is not open"]);
+    page(&console.get("/exceptions/order/SO-1001/9").await, 404, &["This exception is not open"]);
     page(&console.get("/exceptions/order/SO-1001/2?x=1").await, 400, &["there is no parameter"]);
 }
 

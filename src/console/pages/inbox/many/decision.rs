@@ -295,7 +295,7 @@ fn render_problems(title: &str, all: &[(String, String)]) -> Html {
             section.card {
                 h2.first { (title) }
                 ul { @for (id, why) in all {
-                    li { (entity_link(id.rsplit_once('#').map_or(&**id, |(entity, _)| entity))) ": " (localize(why)) " " a href=(decide::path(id)) { "Open" } }
+                    li { (entity_link(id.rsplit_once('#').map_or(&**id, |(entity, _)| entity))) ": " (super::super::format::describe(why)) " " a href=(decide::path(id)) { "Open" } }
                 } }
             }
         }
