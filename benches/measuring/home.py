@@ -1,6 +1,6 @@
 """Measures the home page over loopback, first with a thousandth of the records and then with all. The goal is 300 ms.
 
-The orders arrive over 60 days of a moved clock, and each is invoiced some hours later. One in 500 waits for a person.
+The orders arrive over 60 days of a moved clock, and one in ten is invoiced some hours later. One in 500 waits for a person.
 """
 
 import argparse
@@ -22,11 +22,14 @@ SETTINGS = {"node.config_dir": ROOT / "benches/home", "auth.open": True, "log.le
 DAY_SECONDS = 86_400
 DAYS = 60
 WAVES = 6 * DAYS
-ODD_EVERY = 500
+
+
+def find_next_state(number: int) -> str:
+    return "lacking" if number % 500 == 1 else "booked" if number % 10 == 0 else "done"
 
 
 def build_event(kind: str, number: int) -> dict[str, object]:
-    placed = {"customer": f"Customer {number}", "total": f"{number % 1000}.50 EUR", "is_odd": number % ODD_EVERY == 1}
+    placed = {"customer": f"Customer {number}", "total": f"{number % 1000}.50 EUR", "next": find_next_state(number)}
     return {
         "specversion": "1.0",
         "id": f"{kind}-{number}",
@@ -42,14 +45,16 @@ def fill(node: Node, clock: Path, count: int) -> None:
     with ThreadPoolExecutor(16) as pool, clock.open("r+b", buffering=0) as offset:
         for wave in range(1, WAVES + 1):
             offset.seek(0)
-            offset.write(struct.pack("l", -int((WAVES - wave + chance.random() / 2) * DAYS * DAY_SECONDS / WAVES) * (wave < WAVES)))
+            offset.write(
+                struct.pack("l", -int((WAVES - wave + chance.random() / 2) * DAYS * DAY_SECONDS / WAVES) * (wave < WAVES))
+            )
             placed = range((wave - 1) * count // WAVES, wave * count // WAVES)
             chance.shuffle(waiting)
             shipped, waiting = waiting[: len(waiting) * 2 // 3], waiting[len(waiting) * 2 // 3 :]
             events = [build_event("placed", one) for one in placed] + [build_event("shipped", one) for one in shipped]
             batches = [events[first : first + BATCH] for first in range(0, len(events), BATCH)]
             list(pool.map(lambda batch: fetch(node, "POST", "/v1/events", batch), batches))
-            waiting += [one for one in placed if one % ODD_EVERY != 1]
+            waiting += [one for one in placed if find_next_state(one) == "booked"]
 
 
 def time_page_ms(node: Node) -> tuple[float, bool]:
@@ -78,7 +83,10 @@ def measure(program: Path, count: int) -> float:
                 raise SystemExit("a page lacks its figures")
     median = float(statistics.median(times))
     lacks = "" if was_whole else " (without its figures)"
-    print(f"{count:,} orders: {first:.0f} ms after a restart{lacks}, then median {median:.0f} ms, slowest {max(times):.0f} ms", flush=True)
+    print(
+        f"{count:,} orders: {first:.0f} ms after a restart{lacks}, then median {median:.0f} ms, slowest {max(times):.0f} ms",
+        flush=True,
+    )
     return median
 
 

@@ -1,4 +1,4 @@
-# Orders that are booked, invoiced and paid, of which some wait for a person, for scripts/bench home.
+# Orders that are booked and invoiced, of which some wait for a person, for scripts/bench home.
 
 process: order
 version: 1
@@ -8,7 +8,7 @@ initial: new
 amount: {field: total}
 fields: {customer: text, total: money}
 messages:
-  order.placed: {is: event, starts: true, data: {customer: text, total: money, is_odd: bool}}
+  order.placed: {is: event, starts: true, data: {customer: text, total: money, next: text}}
   order.shipped: {is: event}
 head: {Customer: order.customer, Total: order.total}
 effects: {}
@@ -16,15 +16,16 @@ states:
   new:
     on:
       order.placed:
-        - {when: data.is_odd, set: {customer: data.customer, total: data.total}, to: lacking}
-        - {set: {customer: data.customer, total: data.total}, to: booked}
+        - {when: "data.next == 'lacking'", set: {customer: data.customer, total: data.total}, to: lacking}
+        - {when: "data.next == 'booked'", set: {customer: data.customer, total: data.total}, to: booked}
+        - {set: {customer: data.customer, total: data.total}, to: done}
   lacking:
     hold: {reason: "'no tax for ' + order.customer", cause: "'A tax is missing'"}
     on: {retry: {to: booked}}
   booked: {waits_for: [order.shipped], on: {order.shipped: {to: done}}}
   done: {end: completed}
 milestones:
-  booked: {reached_in: [booked], counts: Orders booked}
+  booked: {reached_in: [booked, done], counts: Orders booked}
   invoiced: {reached_in: [done], counts: Orders invoiced}
 goal: invoiced
 close:
