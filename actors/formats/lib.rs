@@ -18,6 +18,8 @@ mod multipart;
 pub mod rows;
 pub mod schema;
 mod settings;
+#[doc(hidden)]
+pub mod sheet;
 mod soap;
 pub mod statement;
 mod table;

@@ -13,6 +13,7 @@ mod ofx;
 mod proposal;
 mod report;
 mod settlement;
+mod summary;
 mod table;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -30,6 +31,8 @@ pub use proposal::LayoutProposal;
 pub use report::{LineFate, ReportedLine, StatementReport};
 #[doc(hidden)]
 pub use settlement::{SettledLine, layout::SettlementLayout};
+#[doc(hidden)]
+pub use summary::{AccountSummary, summarize_accounts};
 
 use super::{BodyFormat, FormatError, FormatKind, charset, mt940};
 
@@ -237,11 +240,23 @@ impl BodyFormat {
         self.settlements = Some(layouts);
     }
 
+    /// Returns true if it reads providers' settlement files.
+    #[doc(hidden)]
+    pub fn has_settlements(&self) -> bool {
+        self.settlements.is_some()
+    }
+
+    /// Returns the layouts that the integration declares for banks.
+    #[doc(hidden)]
+    pub fn list_layouts(&self) -> impl Iterator<Item = &BankLayout> {
+        self.banks.iter().flat_map(|banks| banks.iter())
+    }
+
     /// Returns the keys under which other layouts may have read the account of `statement`. That can be if one of the two has no number.
     #[doc(hidden)]
     pub fn list_alias_keys(&self, statement: &BankStatement) -> BTreeSet<String> {
         let has_number = |account: &str| account.bytes().filter(u8::is_ascii_digit).count() > 4;
-        let layouts = self.banks.iter().flat_map(|banks| banks.iter()).chain(layout::list_shipped());
+        let layouts = self.list_layouts().chain(layout::list_shipped());
         let possible =
             layouts.filter(|layout| !has_number(&layout.account) || !has_number(&statement.account));
         possible
@@ -304,7 +319,7 @@ impl BodyFormat {
             mt940::read_statements(&self.decode_interchanges(bytes))?
         } else {
             let banks = self.banks.as_deref().unwrap_or_default();
-            let file = table::read(&decode(), banks, self.settlements.as_deref(), account)?;
+            let file = table::read((bytes, &decode()), banks, self.settlements.as_deref(), account)?;
             file.statements.iter().chain(&file.failed).try_for_each(BankStatement::check_size)?;
             return Ok(file);
         };

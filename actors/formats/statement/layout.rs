@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use encoding_rs::Encoding;
 use regex::Regex;
 use syncline_model::document::{Fields, Item, Reader, Spanned, suggest};
 use syncline_model::money::find_decimals;
 
 use super::codes::TransactionKind;
+pub(super) use crate::sheet::cells::{DATE_ORDERS, DECIMAL_MARKS, DateOrder, fold_cell, fold_word};
 
 /// The layouts of the program. The first is our own.
 const SHIPPED: [&str; 10] = [
@@ -73,19 +75,6 @@ pub(super) const ROLES: [(&str, ColumnRole); 19] = [
     ("type", ColumnRole::Type),
 ];
 
-/// The part of a date that comes first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum DateOrder {
-    Day,
-    Month,
-    Year,
-}
-
-pub(super) const DATE_ORDERS: [(&str, DateOrder); 3] =
-    [("day first", DateOrder::Day), ("month first", DateOrder::Month), ("year first", DateOrder::Year)];
-
-pub(super) const DECIMAL_MARKS: [(&str, char); 2] = [("point", '.'), ("comma", ',')];
-
 /// The bank's handling of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum BookingStatus {
@@ -138,26 +127,22 @@ pub struct BankLayout {
     pub(super) unsigned: Option<MoneyDirection>,
     /// The folded names of the columns that give neither the direction nor the amount, as a person has said.
     pub(super) ignored: Vec<String>,
+    /// The folded values of other columns that were in the file for which a person has said `unsigned`.
+    pub(super) seen: Vec<String>,
+    /// The number of cells in each row, if the files have no column names.
+    pub(super) width: Option<usize>,
+    /// The encoding of files that are neither UTF-8 nor UTF-16.
+    pub(super) encoding: Option<&'static Encoding>,
+    /// True if a row without a day and an amount continues the text of the row above it.
+    pub(super) is_wrapped: bool,
+    /// True if a minus reverses a line in both `credit` and `debit`, and false if in neither. By default it does in `credit`.
+    pub(super) has_signed_sides: Option<bool>,
+    /// Of an account's layouts that fit a file, that with the highest edition is tried first.
+    pub(super) edition: u32,
     pub(super) name_in_text: Option<String>,
     pub(super) directions: BTreeMap<String, MoneyDirection>,
     pub(super) statuses: BTreeMap<String, BookingStatus>,
     pub(super) types: BTreeMap<String, TransactionKind>,
-}
-
-/// Returns a column's name or a cell's word without what differs between downloads: letter case, signs and the spelling of umlauts.
-pub(super) fn fold_word(text: &str) -> String {
-    let mut folded = String::with_capacity(text.len());
-    for letter in text.chars().flat_map(char::to_lowercase) {
-        match letter {
-            'ä' => folded.push_str("ae"),
-            'ö' => folded.push_str("oe"),
-            'ü' => folded.push_str("ue"),
-            'ß' => folded.push_str("ss"),
-            _ if letter.is_alphanumeric() => folded.push(letter),
-            _ => {}
-        }
-    }
-    folded
 }
 
 pub(super) fn list_shipped() -> &'static [BankLayout] {
@@ -199,6 +184,26 @@ pub(super) fn read_texts(item: &Item<'_>) -> Vec<String> {
     items.iter().filter_map(|one| one.node().to_plain_text().or_else(|| Some(one.text()?.value))).collect()
 }
 
+/// Reads the key `encoding`.
+pub(super) fn read_encoding(top: &mut Fields<'_>) -> Option<&'static Encoding> {
+    let label = top.optional_text("encoding")?;
+    let encoding = Encoding::for_label(label.value.as_bytes());
+    if encoding.is_none() {
+        label.refuse(top.item().reader(), "this is no encoding", "write e.g. windows-1250");
+    }
+    encoding
+}
+
+/// Reads the key `cells`.
+pub(super) fn read_width(top: &mut Fields<'_>) -> Option<usize> {
+    let item = top.optional("cells")?;
+    let width = read_texts(&item).concat().parse().ok().filter(|width| *width > 1);
+    if width.is_none() {
+        item.refuse("this is no number of cells", "write how many cells each row has, such as 6");
+    }
+    width
+}
+
 /// Adds the words that `fields` lists for each of the `meanings`.
 pub(super) fn add_words<T: Copy>(
     fields: Option<Fields<'_>>,
@@ -212,11 +217,6 @@ pub(super) fn add_words<T: Copy>(
         words.extend(listed.iter().map(|word| (fold_cell(word), *meaning)));
     }
     fields.finish();
-}
-
-/// Like [`fold_word`], but a cell of signs alone stays as it is.
-pub(super) fn fold_cell(text: &str) -> String {
-    Some(fold_word(text)).filter(|folded| !folded.is_empty()).unwrap_or_else(|| text.trim().to_owned())
 }
 
 impl BankLayout {
@@ -239,6 +239,9 @@ impl BankLayout {
         layout.known_by.extend(top.texts("known_by").iter().map(|name| fold_word(&name.value)));
         let ignored = top.optional("ignore").map_or_default(|names| read_texts(&names));
         layout.ignored = ignored.iter().map(|name| fold_word(name)).collect();
+        let seen = top.optional("seen").map_or_default(|words| read_texts(&words));
+        layout.seen = seen.iter().map(|word| fold_cell(word)).collect();
+        layout.read_form(&mut top);
         layout.read_notations(&mut top);
         if let Some(mut columns) = top.optional_map("columns") {
             for (key, role) in ROLES {
@@ -258,6 +261,22 @@ impl BankLayout {
             item.refuse(format!("the layout {lack}"), fix);
         }
         Some(layout)
+    }
+
+    fn read_form(&mut self, top: &mut Fields<'_>) {
+        self.encoding = read_encoding(top);
+        self.width = read_width(top);
+        self.has_signed_sides =
+            top.optional_choice("sides", &[("signed", true), ("absolute", false)]).map(|sides| sides.value);
+        if let Some(item) = top.optional("edition") {
+            match read_texts(&item).concat().parse() {
+                Ok(edition) => self.edition = edition,
+                Err(_) => item.refuse("this is no edition", "write a number, such as 2"),
+            }
+        }
+        self.is_wrapped = top
+            .optional_choice("rows", &[("single", false), ("wrapped", true)])
+            .is_some_and(|rows| rows.value);
     }
 
     fn read_notations(&mut self, top: &mut Fields<'_>) {
@@ -325,6 +344,12 @@ impl BankLayout {
     /// Returns its name.
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// Returns the account of files that do not name theirs.
+    #[doc(hidden)]
+    pub fn account(&self) -> &str {
+        &self.account
     }
 
     /// Returns true if it describes a file with these folded column names. Our own layout allows no others, since one may mark debits.

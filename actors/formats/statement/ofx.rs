@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use jiff::civil::Date;
 use syncline_model::money::find_decimals;
 
-use super::table::cells::read_amount;
 use super::{BankEntry, BankLine, BankStatement, StatementKind, codes, join_texts};
 use crate::FormatError;
+use crate::sheet::cells::read_amount;
 
 /// The texts of an aggregate and of those within it, by their tags.
 type OfxElements = BTreeMap<String, String>;

@@ -1,30 +1,32 @@
-//! Proposes a layout for a table that none fits, from the names and the content of its columns. A person confirms it.
+//! Proposes a layout for a table that none fits, from the values of its columns and their names. A person confirms it.
 //!
 //! The amount, the direction and the currency are set only if the file shows them. Otherwise the proposal has a question, and its file
 //! cannot be loaded until a person has answered.
 
+mod amounts;
 mod columns;
+mod currency;
 mod doubts;
-mod money;
+mod guess;
+mod signs;
+mod texts;
+mod words;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use encoding_rs::{Encoding, WINDOWS_1252};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use syncline_model::document::rows::Row;
 
 pub(super) use self::columns::SampledTable;
-use self::columns::{SampledColumn, read_number};
 pub(super) use self::doubts::{LayoutDoubt, find_doubt};
-use super::layout::{
-    BankLayout, ColumnRole, DATE_ORDERS, DIRECTIONS, ROLES, STATUSES, TYPES, fold_cell, fold_word,
-    list_shipped,
-};
-use super::table::beginning::{TableBeginning, find_title_account};
-use super::table::cells::{DayReader, is_day};
-use super::table::grid::get_cell;
-use crate::shorten;
+use self::guess::TableGuess;
+use super::layout::{BankLayout, ROLES, fold_word};
+use super::table::{is_same, sample_rows};
+use crate::BodyFormat;
+use crate::sheet::view::merge_questions;
+use crate::sheet::{Sheet, TableChoices, TableView, list_filled};
 
 /// The key of `words` under which a proposal has the reasons for its questions.
 const DOUBTS: &str = "doubts";
@@ -32,74 +34,11 @@ const DOUBTS: &str = "doubts";
 /// The key of `words` under which a proposal has the columns that the layout may ignore.
 const IGNORE: &str = "ignore";
 
-/// The rows that a proposal shows.
-const SAMPLE_ROWS: usize = 3;
+/// The key of `words` under which a proposal has further keys of its file, such as `encoding`.
+pub(super) const FILE: &str = "file";
 
-/// The rows whose statuses and types a proposal lists.
-const WORDS_ROWS: usize = 60;
-
-/// Parts of the names that banks give a role's column, the most telling first. Earlier roles choose first.
-const HINTS: [(&str, &[&str]); 8] = [
-    ("value_date", &["valuta", "wertstellung", "valuedate", "valeur", "rentedatum"]),
-    ("date", &["book", "buchung", "post", "complet", "operation", "dat", "fecha", "tag", ""]),
-    ("id", &["transactionid", "transaktionsid", "bankreference", "fitid"]),
-    (
-        "party_account",
-        &[
-            "counterpartyiban",
-            "partneriban",
-            "ibanzahlungsbeteiligter",
-            "tegenrekening",
-            "gegenkonto",
-            "kontonummeriban",
-        ],
-    ),
-    ("account", &["ibanauftragskonto", "auftragskonto", "ownaccount"]),
-    (
-        "name",
-        &[
-            "zahlungsbeteiligter",
-            "counterparty",
-            "payer",
-            "auftraggeber",
-            "zahlungspflicht",
-            "payee",
-            "beneficiar",
-            "remitter",
-            "ordinante",
-            "ordenante",
-            "kontrahent",
-            "name",
-            "naam",
-            "nom",
-            "empfaenger",
-            "partner",
-        ],
-    ),
-    (
-        "text",
-        &[
-            "verwendungszweck",
-            "zweck",
-            "causale",
-            "text",
-            "description",
-            "descrizione",
-            "libell",
-            "mededeling",
-            "omschrijving",
-            "memo",
-            "concepto",
-            "message",
-            "mitteilung",
-            "communication",
-            "tytuł",
-            "details",
-            "reference",
-        ],
-    ),
-    ("status", &["status", "state", "statut"]),
-];
+/// The key of `words` under which a proposal has the values of other columns for which `unsigned` holds.
+const SEEN: &str = "seen";
 
 /// A layout for a person to confirm.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -109,7 +48,7 @@ pub struct LayoutProposal {
     pub names: Vec<String>,
     /// Its first rows.
     pub sample: Vec<Vec<String>>,
-    /// The column of each role, such as `date`.
+    /// The column of each role, such as `date`. Further columns of the text are `text 2`, `text 3` and so on.
     pub columns: BTreeMap<String, String>,
     /// The account; empty if the file does not name it.
     pub account: String,
@@ -122,7 +61,7 @@ pub struct LayoutProposal {
     /// For the roles `direction`, `status` and `type`: the meaning of each word, which is empty if it is not known.
     /// `amount.unsigned` says whether an amount without a sign is a `credit` or a `debit`; if it is empty, a person must say it.
     /// `ignore` has the columns without a role: `yes` if one does not give the direction; if it is empty, a person must say it.
-    /// `doubts` has the reasons for the questions.
+    /// `doubts` has the reasons for the questions. `file` has further keys of the layout, such as `encoding`, and `seen` has its values.
     pub words: BTreeMap<String, BTreeMap<String, String>>,
 }
 
@@ -147,126 +86,31 @@ impl LayoutTopic {
     }
 }
 
-/// Returns true if a column's folded name is a word for the other party or for the text, and nothing more.
-fn is_party_or_text(folded: &str) -> bool {
-    HINTS.iter().any(|(role, hints)| matches!(*role, "name" | "text") && hints.contains(&folded))
-}
-
-fn list_cells(row: &Row) -> Vec<&str> {
-    (0..row.cells.len()).map(|place| get_cell(row, place)).collect()
-}
-
 fn quote(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-/// Returns the beginning and the place of the row that has column names, above a row with a day and an amount.
-pub(super) fn find_unknown_header(beginnings: &[TableBeginning]) -> Option<(&TableBeginning, usize)> {
-    let count_names = |rows: &[Row]| {
-        let (names, first) = (list_cells(&rows[0]), list_cells(&rows[1]));
-        let is_data = |cells: &[&str]| cells.iter().any(|cell| is_day(cell));
-        let count = names.iter().filter(|name| !name.is_empty()).count();
-        // The first row's amount may be spoiled.
-        let has_amount = |row: &Row| list_cells(row).iter().any(|cell| read_number(cell).is_some());
-        let is_header = count >= 3 && !is_data(&names) && is_data(&first) && rows[1..].iter().any(has_amount);
-        is_header.then_some(count)
-    };
-    let headers = beginnings.iter().flat_map(|one| (1..one.rows.len()).map(move |next| (one, next - 1)));
-    let headers = headers.filter_map(|(one, place)| Some((count_names(&one.rows[place..])?, one, place)));
-    let (_, beginning, place) =
-        headers.min_by_key(|(count, _, place)| (std::cmp::Reverse(*count), *place))?;
-    Some((beginning, place))
-}
-
-/// Returns the name of what a shipped layout means by a word, or nothing.
-fn find_meaning<T: PartialEq>(
-    word: &str,
-    words: fn(&BankLayout) -> &BTreeMap<String, T>,
-    names: &[(&'static str, T)],
-) -> &'static str {
-    let meaning = list_shipped().iter().find_map(|layout| words(layout).get(&fold_cell(word)));
-    names.iter().find(|(_, own)| Some(own) == meaning).map_or("", |(name, _)| name)
-}
-
-impl SampledColumn<'_> {
-    fn can_be(&self, role: &str) -> bool {
-        match role {
-            "date" | "value_date" => self.has_days(),
-            // A title such as "Current account" would make it another account than that of the same bank's camt.
-            "account" => self.list_filled().all(|cell| cell.bytes().filter(u8::is_ascii_digit).count() >= 6),
-            _ => !self.is_fee(),
-        }
-    }
-
-    fn list_words(&self, role: &str) -> BTreeMap<String, String> {
-        let find = |word| match role {
-            "status" => find_meaning(word, |layout| &layout.statuses, &STATUSES),
-            _ => find_meaning(word, |layout| &layout.types, &TYPES),
-        };
-        self.list_filled().take(WORDS_ROWS).map(|word| (shorten(word), find(word).to_owned())).collect()
-    }
-}
-
 impl LayoutProposal {
-    /// Proposes a layout for `table`.
-    pub(super) fn new(table: &SampledTable<'_>) -> Self {
-        let rows = table.columns.first().map_or(0, |first| first.cells.len().min(SAMPLE_ROWS));
-        let name = |one: &SampledColumn<'_>| if one.is_used { shorten(&one.name) } else { String::new() };
-        let mut proposal = Self {
-            names: table.columns.iter().map(name).collect(),
-            sample: (0..rows)
-                .map(|row| table.columns.iter().map(|one| shorten(one.cells[row])).collect())
-                .collect(),
-            account: find_title_account(table.titles).unwrap_or_default(),
-            ..Self::default()
-        };
-        proposal.find_money(table);
-        let is_left = |one: &&SampledColumn<'_>| {
-            one.is_used && !proposal.columns.values().any(|name| *name == shorten(&one.name))
-        };
-        let mut left: Vec<_> = table.columns.iter().filter(is_left).collect();
-        for role in ["status", "type"] {
-            // A free text may happen to be such a word.
-            let is_known = |one: &&SampledColumn<'_>| {
-                let words = one.list_words(role);
-                let known = words.values().filter(|meaning| !meaning.is_empty()).count();
-                known * 2 > words.len()
-                    || (known > 0 && one.is_named(&["typ", "art", "buchungstext", "code", "stat"]))
-            };
-            if let Some(at) = left.iter().position(is_known) {
-                proposal.assign(role, left.remove(at));
-            }
-        }
-        for (role, hints) in HINTS {
-            let find =
-                |hint: &&str| left.iter().position(|one| one.folded.contains(hint) && one.can_be(role));
-            if let Some(at) = hints.iter().find_map(find).filter(|_| !proposal.columns.contains_key(role)) {
-                proposal.assign(role, left.remove(at));
-            }
-        }
-        if !proposal.columns.contains_key("date")
-            && let Some(only) = proposal.columns.remove("value_date")
-        {
-            proposal.columns.insert("date".to_owned(), only);
-        }
-        proposal.ask_for_directions(table);
-        proposal
+    /// Proposes a layout for a bank's table, within what a person has chosen. O(cells), for up to two million.
+    #[doc(hidden)]
+    pub fn examine(sheet: &Sheet<'_>, choices: &TableChoices) -> (Self, TableView) {
+        let rows = sample_rows(&sheet.text, sheet.delimiter, &sheet.header);
+        // A title or an opening balance may show the order within days.
+        let first: Vec<_> = sheet.list_rows().map_while(Result::ok).take(3).collect();
+        let mut table = SampledTable::new(&sheet.titles, &sheet.header, &rows);
+        table.other_days =
+            sheet.titles.iter().chain(&first).flat_map(list_filled).filter(|cell| cell.len() <= 10).collect();
+        let guess = TableGuess::new(&table, choices);
+        let (proposal, mut view) = (guess.to_proposal(sheet), guess.to_view(sheet));
+        view.questions =
+            merge_questions(view.questions, choices, &|choices| TableGuess::new(&table, choices).questions);
+        (proposal, view)
     }
 
-    /// Proposes a layout for the account of a saved one, which `table` contradicts.
-    pub(super) fn replace(saved: &BankLayout, why: &str, table: &SampledTable<'_>) -> Self {
-        let mut proposal = Self::new(table);
+    /// Proposes a layout for the account of a saved one, which `sheet` contradicts.
+    pub(super) fn replace(saved: &BankLayout, why: &str, sheet: &Sheet<'_>) -> Self {
+        let (mut proposal, _) = Self::examine(sheet, &TableChoices::new());
         proposal.account.clone_from(&saved.account);
-        let column = proposal.columns.get("direction").zip(saved.columns.get(&ColumnRole::Direction));
-        if column.is_some_and(|(own, saved)| saved.contains(&fold_word(own))) {
-            let words = proposal.words.entry("direction".to_owned()).or_default();
-            for (meaning, direction) in DIRECTIONS {
-                for (word, _) in saved.directions.iter().filter(|(_, own)| **own == direction) {
-                    let written = words.keys().find(|own| fold_cell(own) == *word).unwrap_or(word).clone();
-                    words.insert(written, meaning.to_owned());
-                }
-            }
-        }
         proposal.explain(
             LayoutTopic::Saved,
             format!("the layout `{}` would misread this file: {why}", saved.name),
@@ -274,20 +118,52 @@ impl LayoutProposal {
         proposal
     }
 
-    fn assign(&mut self, role: &str, column: &SampledColumn<'_>) {
-        self.columns.insert(role.to_owned(), shorten(&column.name));
-        match role {
-            "status" | "type" => {
-                self.words.insert(role.to_owned(), column.list_words(role));
-            }
-            "date" => {
-                let mut days = DayReader::new(None);
-                column.cells.iter().for_each(|cell| days.learn(cell));
-                let order = DATE_ORDERS.iter().find(|(_, order)| Some(*order) == days.find_order());
-                order.map_or("", |(name, _)| name).clone_into(&mut self.dates);
-            }
-            _ => {}
+    /// Puts it before the layouts that `format` has for the same account, or for tables that name their accounts.
+    #[doc(hidden)]
+    pub fn supersede(&mut self, format: &BodyFormat) {
+        let is_own = |layout: &&BankLayout| {
+            self.columns.contains_key("account") || is_same(&layout.account, &self.account)
+        };
+        let last = format.list_layouts().filter(is_own).map(|layout| layout.edition.max(1)).max();
+        if let Some(last) = last.filter(|_| !self.is_settlement()) {
+            self.set_key("edition", last.saturating_add(1).to_string());
         }
+    }
+
+    /// Sets what all kinds of layouts say about the form of their files.
+    pub(super) fn describe_form(&mut self, sheet: &Sheet<'_>) {
+        self.keep_encoding(sheet.encoding);
+        if !sheet.has_names {
+            self.set_key("cells", sheet.header.cells.len().to_string());
+        }
+    }
+
+    pub(super) fn keep_encoding(&mut self, encoding: Option<&'static Encoding>) {
+        if let Some(encoding) = encoding.filter(|encoding| *encoding != WINDOWS_1252) {
+            self.set_key("encoding", encoding.name().to_owned());
+        }
+    }
+
+    pub(super) fn set_key(&mut self, key: &str, value: String) {
+        self.words.entry(FILE.to_owned()).or_default().insert(key.to_owned(), value);
+    }
+
+    /// Adds a column to a role. Further columns of one role are under `text 2`, `text 3` and so on.
+    pub(super) fn add_column(&mut self, role: &str, name: String) {
+        let key = match self.list_columns(role).count() {
+            0 => role.to_owned(),
+            count => format!("{role} {}", count + 1),
+        };
+        self.columns.insert(key, name);
+    }
+
+    fn list_columns(&self, role: &str) -> impl Iterator<Item = &String> {
+        let further = (2..).map_while(move |place: usize| self.columns.get(&format!("{role} {place}")));
+        self.columns.get(role).into_iter().chain(further)
+    }
+
+    fn is_settlement(&self) -> bool {
+        self.get_word(FILE, "kind") == Some("settlement")
     }
 
     fn get_word(&self, role: &str, word: &str) -> Option<&str> {
@@ -327,6 +203,7 @@ impl LayoutProposal {
         let has = |role| self.columns.contains_key(role);
         let has_sides = has("credit") && has("debit");
         match topic {
+            _ if self.is_settlement() => false,
             LayoutTopic::Amount => has("amount") == has_sides,
             LayoutTopic::Direction if has_sides => false,
             LayoutTopic::Direction if has("direction") => {
@@ -394,6 +271,9 @@ impl LayoutProposal {
         } else if let Some(meaning) = self.get_word("amount", "unsigned").filter(|word| !word.is_empty()) {
             let _ = writeln!(file, "unsigned: {}", quote(meaning));
         }
+        if let Some(seen) = self.words.get(SEEN).filter(|seen| !seen.is_empty()) {
+            let _ = writeln!(file, "seen: [{}]", list(&seen.keys().map(String::as_str).collect::<Vec<_>>()));
+        }
         let ignored = self.list_unread(true);
         if !ignored.is_empty() {
             let _ = writeln!(file, "ignore: [{}]", list(&ignored));
@@ -407,7 +287,13 @@ impl LayoutProposal {
 
     /// Returns the file `banks/NAME.yaml`. While there are questions, it has gaps that `lint` refuses.
     pub fn to_yaml(&self, name: &str) -> String {
-        let mut file = format!("bank: {}\n", quote(name));
+        let mut file =
+            format!("{}: {}\n", if self.is_settlement() { "settlement" } else { "bank" }, quote(name));
+        for key in ["edition", "cells", "encoding", "rows", "sides"] {
+            if let Some(value) = self.get_word(FILE, key) {
+                let _ = writeln!(file, "{key}: {}", quote(value));
+            }
+        }
         let facts = [
             ("account", &self.account),
             ("currency", &self.currency),
@@ -422,14 +308,18 @@ impl LayoutProposal {
         }
         self.write_signs(&mut file);
         file.push_str("columns:\n");
-        for omission in self.list_omissions() {
+        for omission in self.list_omissions().iter().filter(|_| !self.is_settlement()) {
             let _ = writeln!(file, "  # {omission}");
         }
         if self.is_open(LayoutTopic::Amount) {
             file.push_str("  # Add `amount: COLUMN`, or `credit: COLUMN` and `debit: COLUMN`.\n");
         }
-        for (role, column) in Self::list_roles().filter_map(|role| Some((role, self.columns.get(role)?))) {
-            let _ = writeln!(file, "  {role}: {}", quote(column));
+        for role in Self::list_roles().chain(["payout", "net_currency"]) {
+            let _ = match &self.list_columns(role).map(|column| quote(column)).collect::<Vec<_>>()[..] {
+                [] => continue,
+                [only] => writeln!(file, "  {role}: {only}"),
+                several => writeln!(file, "  {role}: [{}]", several.join(", ")),
+            };
         }
         for (role, key) in [("direction", "directions"), ("status", "statuses"), ("type", "types")] {
             let mut meanings: BTreeMap<&str, Vec<String>> = BTreeMap::new();

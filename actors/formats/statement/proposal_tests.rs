@@ -3,6 +3,7 @@
 use syncline_model::document::{Item, Reader};
 
 use super::*;
+use crate::sheet::{Sheet, TableChoices, TableView};
 
 /// Returns a table with a first column of days. `|` divides its rows.
 fn write_table(rows: &str) -> String {
@@ -119,7 +120,7 @@ fn a_doubt_is_a_question() {
             "Direction;Source fee amount;Source amount (after fees)|OUT;0.06;35.00|IN;0.50;20.00",
             "amount? currency?",
         ),
-        ("Empfänger;Betrag (EUR);Betrag (Fremdwährung);Fremdwährung|Globex;20.00;22.10;USD", ALL),
+        ("Empfänger;Betrag (EUR);Betrag (Fremdwährung);Fremdwährung|Globex;20.00;22.10;USD", "direction?"),
         ("Payer;Betrag (EUR);Währung|Acme;-35.00;USD|Globex;20.00;USD", "direction? currency?"),
         ("Payer;Amount;Original currency|Acme;-35.00;USD|Globex;20.00;USD", "direction? currency?"),
         (
@@ -135,11 +136,11 @@ fn a_doubt_is_a_question() {
         ("Payer;Amount EUR;Irány|A1;35.00;Terhelés|B1;20.00;Jóváírás|C1;-5.00;Terhelés", "direction?"),
         ("Text;Amount EUR|Hosting invoice;35.00|Online payment;-20.00", "direction?"),
         ("Text;Ki;Be|A;35.00;|B;;20.00", ALL),
-        ("Text;Debit amount EUR|A;35.00", ALL),
+        ("Text;Debit amount EUR|A;35.00", "direction?"),
         ("Text;Debit EUR;Credit EUR|A;35.00;|B;;-20.00", ALL),
         ("Text;Debit EUR;Credit EUR|A;35.00;|B;-20.00;", ALL),
         ("Text;Debit EUR;Credit EUR;Balance|A;5;;105|B;;35;70|C;20;;90", ALL),
-        ("Text;Amount $;Amount €;Balance|A;6;5;105|B;-38;-35;70", ALL),
+        ("Text;Amount $;Amount €;Balance|A;6;5;105|B;-38;-35;70", "currency?"),
         ("Payer;Amount EUR|Globex;20.00", "direction?"),
         ("Payer;Amount EUR|Acme;-35.00|Globex;20.00", "direction?"),
         (
@@ -278,18 +279,19 @@ fn unsigned_switches_no_safeguard_off() {
 }
 
 #[test]
-fn a_day_of_receipts_leads_to_the_column_of_directions() {
-    let mut first = propose(&write_table("Name;Amount EUR;Tapahtuma|Aino;20.00;Pano"));
-    answer(&mut first, "amount", "unsigned", "credit");
-    assert!(first.list_questions()[0].contains("`Tapahtuma` (Pano)"));
-    answer(&mut first, "direction", "Pano", "credit");
-    let first = first.to_yaml("first");
+fn an_answer_on_a_day_of_receipts_makes_no_later_debit_a_receipt() {
+    let first =
+        choose(write_table("Name;Amount EUR;Tapahtuma|Aino;20.00;Pano").as_bytes(), &["All are money in"]);
+    let receipt = write_table("Name;Amount EUR;Tapahtuma|Eino;5.00;Pano");
+    assert_eq!(list_amounts(&read(&[&first], &receipt).unwrap()), "5.00 EUR");
+    assert!(
+        refuse(&first, "Name;Amount EUR;Tapahtuma|Posti;35.00;Otto").describe_refusal().contains("(Otto)")
+    );
 
-    let mut second = refuse(&first, "Name;Amount EUR;Tapahtuma|Posti;35.00;Otto");
-    assert!(load(&second.to_yaml("second")).is_none());
-    answer(&mut second, "direction", "Otto", "debit");
     let both = write_table("Name;Amount EUR;Tapahtuma|Posti;35.00;Otto|Aino;20.00;Pano");
-    assert_eq!(list_amounts(&read(&[&first, &second.to_yaml("second")], &both).unwrap()), BOTH);
+    let second = choose(both.as_bytes(), &["“Pano” is money in"])
+        .replace("bank: \"house\"", "bank: second\naccount: house");
+    assert_eq!(list_amounts(&read(&[&first, &second], &both).unwrap()), BOTH);
 }
 
 #[test]
@@ -328,8 +330,156 @@ fn a_proposal_reads_the_payer_and_the_text_or_says_that_it_does_not() {
         assert_eq!((&*proposal.columns["name"], &*proposal.columns["text"]), (name, text));
         assert!(proposal.list_omissions().is_empty());
     }
-    let text = propose(&write_table("Maksaja;Viesti;Amount EUR|Acme;INV-1;20.00")).to_yaml("house");
+    let text = propose(&write_table("Number;Amount EUR|17;20.00")).to_yaml("house");
     assert!(
         text.contains("No column is read as the payer") && text.contains("No column is read as the text")
+    );
+}
+
+fn examine(bytes: &[u8], choices: &TableChoices) -> (LayoutProposal, TableView) {
+    LayoutProposal::examine(&Sheet::read(bytes, choices, &|_| false), choices)
+}
+
+/// Returns the layout for a company with euros, after one question for each of `answers`, which are parts of their labels.
+fn choose(bytes: &[u8], answers: &[&str]) -> String {
+    let mut choices = TableChoices::from([("usual".to_owned(), "EUR".to_owned())]);
+    for wanted in answers {
+        let questions = examine(bytes, &choices).1.questions;
+        let answer =
+            questions.first().and_then(|one| one.answers.iter().find(|answer| answer.label.contains(wanted)));
+        choices
+            .extend(answer.unwrap_or_else(|| panic!("no answer `{wanted}`: {questions:#?}")).choices.clone());
+    }
+    let (proposal, view) = examine(bytes, &choices);
+    assert_eq!(view.questions, [], "{}", String::from_utf8_lossy(bytes));
+    proposal.to_yaml("house")
+}
+
+/// Returns the lines of a table as its proposal reads them.
+fn list_lines(bytes: &[u8], answers: &[&str]) -> String {
+    let (layout, mut format) = (choose(bytes, answers), BodyFormat::of(FormatKind::Statement));
+    format.set_banks([load(&layout).expect(&layout)].into());
+    let file =
+        format.read_statement_file(bytes, None, None).unwrap_or_else(|error| panic!("{layout}: {error}"));
+    assert_eq!(file.refused, [], "{layout}");
+    let entries =
+        file.statements.iter().flat_map(|one| one.entries.iter().map(move |entry| (entry, &one.currency)));
+    let write = |(entry, currency): (&BankEntry, &String)| {
+        format!(
+            "{} {} {currency} {}/{}",
+            entry.date.strftime("%m-%d"),
+            entry.amount,
+            entry.lines[0].name,
+            entry.lines[0].text
+        )
+    };
+    entries.map(write).collect::<Vec<_>>().join(", ")
+}
+
+#[test]
+fn each_form_of_table_is_right_after_at_most_one_question() {
+    const TWO: &str = "12-14 -35.00 EUR /Paper A4, 12-15 20.00 EUR /INV-2";
+    #[rustfmt::skip]
+    let forms: [(&str, &[&str], &str); 17] = [
+        // Without column names.
+        ("14.12.2026;Paper A4;14.12.2026;-35,00;EUR\n15.12.2026;INV-2;15.12.2026;+20,00;EUR", &[], TWO),
+        ("14.12.2026;Paper A4;-35,00;EUR\n15.12.2026;INV-2;20,00;EUR", &["A minus is money out"], TWO),
+        ("14 Dec 2026,Paper A4,€35.00,,€65.00\n15 Dec 2026,INV-2,,€20.00,€85.00", &[], TWO),
+        ("14 Dec 2026,Paper A4,€35.00,\n15 Dec 2026,INV-2,,€20.00", &["Column D is money in"], TWO),
+        ("Example Bank\nFrom;01.12.2026\n\n20261214;Paper A4;Af;35,00\n20261215;INV-2;Bij;20,00", &["In EUR"], TWO),
+        (
+            "04.01.2027;31.12.2026;Sample Hotels GmbH;INV-1;Lobby lamps;2.380,00;K;50.590,55;TRF\n\
+             04.01.2027;04.01.2027;Dummy Freight AG;Freight December;Bill 7731;1.846,30;D;48.744,25;TRF",
+            &["Column A · In EUR"],
+            "01-04 2380.00 EUR Sample Hotels GmbH/INV-1 Lobby lamps, 01-04 -1846.30 EUR Dummy Freight AG/Freight December Bill 7731",
+        ),
+        // Several doubts are one question.
+        ("Date,Details,Amount\n10/02/2027,Shop 7,-5.00", &["2 October 2027 · In EUR · A minus is money out"], "10-02 -5.00 EUR /Shop 7"),
+        ("Day;Words;Sum EUR;Way\n14.12.2026;Paper A4;35,00;U\n15.12.2026;INV-2;20,00;N", &["“N” is money in"], TWO),
+        ("Date;VWZ1;VWZ2;Soll (EUR);Haben (EUR)\n14.12.2026;Paper;A4;35,00;\n15.12.2026;INV-2;;;20,00", &[], TWO),
+        ("Date,Details,Out (EUR),In (EUR)\n2026-12-14,Paper,35.00,\n,A4\n2026-12-15,INV-2,,20.00", &[], TWO),
+        ("Date,Details,Amount,Currency,Amount,Currency\n2026-12-14,Paper A4,-38.00,USD,-35.00,EUR\n2026-12-15,INV-2,+20.00,EUR,+20.00,EUR", &["Column E"], TWO),
+        ("Date,Details,Gross,Fee,Net,Ccy\n2026-12-14,Paper A4,-34.00,1.00,-35.00,EUR\n2026-12-15,INV-2,+21.00,1.00,+20.00,EUR", &[], TWO),
+        ("Date,Details,Debit EUR,Credit EUR\n2026-12-14,Paper A4,35.00,\n2026-12-15,INV-2,-20.00,", &["-20.00 is money in"], TWO),
+        // Cards.
+        ("Date,Details,Debit EUR,Credit EUR\n2026-12-14,Paper A4,35.00,\n2026-12-15,INV-2,,-20.00", &["-20.00 is money in"], TWO),
+        (
+            "Date,Details,Amount\nPending,Shop 1,£7.00\n14-Dec-2026,Paper A4,£35.00\n15-Dec-2026,PAYMENT - THANK YOU,+ £20.00",
+            &["Unmarked amounts are money out"],
+            "12-14 -35.00 GBP /Paper A4, 12-15 20.00 GBP /PAYMENT - THANK YOU",
+        ),
+        (
+            "Date,Details,Amount EUR\n2026-12-14,Purchase 7,35.00\n2026-12-15,PAYMENT - THANK YOU,-20.00",
+            &[],
+            "12-14 -35.00 EUR /Purchase 7, 12-15 20.00 EUR /PAYMENT - THANK YOU",
+        ),
+        ("Date;Details;Amount EUR\n14.12.2026;A1;-1\n14.12.2026;B2;-2\n15.12.2026;C3;-3", &[], "12-14 -1.00 EUR /A1, 12-14 -2.00 EUR /B2, 12-15 -3.00 EUR /C3"),
+    ];
+    for (table, answers, lines) in forms {
+        assert_eq!(list_lines(table.as_bytes(), answers), lines, "{table}");
+    }
+}
+
+#[test]
+fn a_layout_keeps_the_encoding_of_its_table() {
+    let text = "Дата операции;Описание операции;Валюта;Приход;Расход\n14.12.2026;Оплата по счёту номер 7;RUR;20,00;0";
+    assert_eq!(
+        list_lines(&encoding_rs::WINDOWS_1251.encode(text).0, &[]),
+        "12-14 20.00 RUB /Оплата по счёту номер 7"
+    );
+}
+
+#[test]
+fn a_layout_without_names_reads_only_tables_of_its_shape() {
+    let layout = choose(b"14.12.2026;Paper A4;-35,00;EUR\n15.12.2026;INV-2;+20,00;EUR", &[]);
+    assert_eq!(list_amounts(&read(&[&layout], "16.12.2026;INV-3;+5,00;EUR").unwrap()), "5.00 EUR");
+    for other in [
+        "16.12.2026;5,00;INV-3;EUR",
+        "16.12.2026;INV-3;5,00;EUR;D",
+        "Tag;Text;Wert;Art\n16.12.2026;INV-3;5,00;EUR",
+    ] {
+        assert!(matches!(read(&[&layout], other), Err(StatementError::UnknownLayout(_))), "{other}");
+    }
+}
+
+#[test]
+fn a_corrected_layout_goes_before_the_one_that_it_corrects() {
+    let (table, old) = (
+        write_table("Text;Amount EUR|Paper;35.00|Back;-20.00"),
+        write_unsigned("credit", "").replace("Amount", "Amount EUR"),
+    );
+    let choices = [("signs", "debit"), ("account", "old")]
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .into();
+    let (mut proposal, mut format) =
+        (examine(table.as_bytes(), &choices).0, BodyFormat::of(FormatKind::Statement));
+    format.set_banks([load(&old).unwrap()].into());
+    proposal.supersede(&format);
+    assert_eq!(list_amounts(&read(&[&old, &proposal.to_yaml("old_2")], &table).unwrap()), BOTH);
+}
+
+#[test]
+fn a_settlement_file_gets_a_layout_from_its_sums_and_words() {
+    let table = "Report\n\nCreated;Event;Order;A;B;C;Currency;Payout ID\n14.12.2026;Sale;1042;100,00;2,50;97,50;EUR;P1\n\
+                 15.12.2026;Refund;1041;-20,00;0,00;-20,00;EUR;P1";
+    let choices = TableChoices::from([("provider".to_owned(), "Example".to_owned())]);
+    let (proposal, view) =
+        LayoutProposal::examine_settlement(&Sheet::read(table.as_bytes(), &choices, &|_| false), &choices)
+            .unwrap();
+    assert_eq!(view.questions, []);
+    let (reader, mut format) = (Reader::default(), BodyFormat::of(FormatKind::Statement));
+    let layout = SettlementLayout::read(&Item::root(
+        &reader.read("bank", &proposal.to_yaml("example")).unwrap(),
+        &reader,
+    ));
+    assert!(reader.problems().is_empty(), "{}", reader.problems());
+    format.set_settlements([layout.unwrap()].into());
+    let lines = format.read_statement_file(table.as_bytes(), None, None).unwrap().settled;
+    let write = |line: &SettledLine| {
+        ["kind", "amount"].map(|name| line.to_value().get(name).unwrap().to_plain_text()).join(" ")
+    };
+    assert_eq!(
+        lines.iter().map(write).collect::<Vec<_>>(),
+        ["charge 100.00", "refund -20.00", "payout -77.50"]
     );
 }

@@ -3,6 +3,7 @@
 //! A payout is read only if all of its rows are, since its fees are their sum.
 
 pub(super) mod layout;
+pub(super) mod proposal;
 mod row;
 
 use std::collections::{BTreeMap, HashSet};
@@ -134,13 +135,18 @@ fn write_amount(mut amount: Decimal, currency: &str) -> Decimal {
 pub(super) fn read<'l>(
     text: &str,
     beginnings: &[TableBeginning],
+    nameless: Option<&TableBeginning>,
     layouts: impl Iterator<Item = &'l SettlementLayout>,
 ) -> Option<Result<StatementFile, StatementError>> {
     let layouts = Some(layouts.collect::<Vec<_>>()).filter(|all| !all.is_empty())?;
-    let mut headers = beginnings.iter().flat_map(|one| one.rows.iter().map(|row| (one.delimiter, row)));
-    headers.find_map(|(delimiter, header)| {
+    let headers = beginnings.iter().flat_map(|one| one.rows.iter().map(|row| (one.delimiter, row, None)));
+    let nameless =
+        nameless.and_then(|one| one.rows.last().map(|row| (one.delimiter, row, Some(row.cells.len()))));
+    headers.chain(nameless).find_map(|(delimiter, header, width)| {
         let names: Vec<_> = name_columns(header).iter().map(|name| fold_word(name)).collect();
-        match layouts.iter().filter(|layout| layout.fits(&names)).collect::<Vec<_>>()[..] {
+        match layouts.iter().filter(|layout| layout.width == width && layout.fits(&names)).collect::<Vec<_>>()
+            [..]
+        {
             [] => None,
             [layout] => Some(read_rows(text, (delimiter, header), layout)),
             ref several => {

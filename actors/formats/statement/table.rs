@@ -2,27 +2,28 @@
 
 mod balances;
 pub(super) mod beginning;
-pub(super) mod cells;
 pub(super) mod grid;
 pub(super) mod row;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use encoding_rs::Encoding;
 use syncline_model::document::rows::Row;
 
 use self::balances::{BalancedRun, put_oldest_first, split_runs};
 use self::beginning::{TableBeginning, find_title_account};
-use self::cells::is_day;
 use self::grid::{get_cell, list_data_rows, name_columns, split_rows};
 use self::row::{EntryReader, TableEntry, is_summary};
 use super::layout::{BankLayout, BookingStatus, fold_word, list_shipped};
-use super::proposal::{LayoutDoubt, LayoutProposal, SampledTable, find_doubt, find_unknown_header};
+use super::proposal::{LayoutDoubt, LayoutProposal, SampledTable, find_doubt};
 use super::settlement::layout::{SettlementLayout, list_unmistakable};
 use super::{
-    BankBalance, BankStatement, LINES_MAX, StatementError, StatementFile, StatementKind, normalize_account,
-    settlement,
+    BankBalance, BankStatement, LINES_MAX, StatementError, StatementFile, StatementKind, join_texts,
+    normalize_account, settlement,
 };
 use crate::FormatError;
+use crate::sheet::cells::is_day;
+use crate::sheet::{DELIMITERS, Sheet, TableChoices, list_filled};
 
 /// The rows and bytes within which the column names must be.
 const TITLE_ROWS_MAX: usize = 60;
@@ -36,8 +37,6 @@ const SAMPLED_CELLS_MAX: usize = 2_000_000;
 
 const PAYPAL_AS_BANK: &str = "this reads PayPal as a bank account. If your shop collects through PayPal, declare \
                               `{settlement: paypal, like: paypal}` in banks/paypal.yaml before you import its files";
-
-const DELIMITERS: [u8; 4] = *b";,\t|";
 
 fn fold_names(row: &Row) -> Vec<String> {
     (0..row.cells.len()).map(|place| fold_word(get_cell(row, place))).collect()
@@ -57,13 +56,14 @@ fn find_header<'b, 'l>(
         .flat_map(|one| one.rows.iter().enumerate().map(move |(place, row)| (one, place, row)));
     rows.find_map(|(beginning, place, row)| {
         let names: Vec<_> = name_columns(row).iter().map(|name| fold_word(name)).collect();
-        let fitting: Vec<_> = layouts.iter().copied().filter(|layout| layout.fits(&names)).collect();
+        let fitting: Vec<_> =
+            layouts.iter().copied().filter(|layout| layout.width.is_none() && layout.fits(&names)).collect();
         (!fitting.is_empty()).then_some((beginning, place, fitting))
     })
 }
 
 /// Returns the rows below `header` that have a day, without those of balances and sums.
-fn sample_rows(text: &str, delimiter: u8, header: &Row) -> Vec<Row> {
+pub(super) fn sample_rows(text: &str, delimiter: u8, header: &Row) -> Vec<Row> {
     let is_entry = |row: &Row| {
         let cells = || (0..row.cells.len()).map(|place| get_cell(row, place));
         row.line > header.line && cells().any(is_day) && !cells().any(is_summary)
@@ -73,18 +73,74 @@ fn sample_rows(text: &str, delimiter: u8, header: &Row) -> Vec<Row> {
 }
 
 /// Returns the error for a file that no layout fits, with a proposal if it is a table.
-fn explain_unknown(text: &str, beginnings: &[TableBeginning]) -> StatementError {
-    let Some((beginning, place)) = find_unknown_header(beginnings) else {
-        let why = "there is no statement: expected camt, MT940, OFX, BAI2, or a table with column names above its days and amounts";
-        return refuse(why.to_owned());
-    };
-    let header = &beginning.rows[place];
+fn explain_unknown(bytes: &[u8]) -> StatementError {
+    let sheet = Sheet::read(bytes, &TableChoices::new(), &|_| false);
+    if !sheet.has_days_and_numbers() {
+        return refuse(
+            "there is no statement: expected camt, MT940, OFX, BAI2, or a table of days and amounts"
+                .to_owned(),
+        );
+    }
+    StatementError::UnknownLayout(Box::new(LayoutProposal::examine(&sheet, &TableChoices::new()).0))
+}
+
+pub(super) fn is_same(account: &str, other: &str) -> bool {
+    normalize_account(account, "") == normalize_account(other, "")
+}
+
+fn split_beginnings(text: &str) -> [TableBeginning; 4] {
+    let start = &text.as_bytes()[..text.floor_char_boundary(TITLE_BYTES_MAX)];
+    DELIMITERS.map(|delimiter| TableBeginning {
+        delimiter,
+        rows: split_rows(start, delimiter).map_while(Result::ok).take(TITLE_ROWS_MAX).collect(),
+    })
+}
+
+/// Returns the titles of a table without column names, followed by names such as `column 1`.
+fn find_nameless(text: &str) -> Option<TableBeginning> {
+    let sheet =
+        Some(Sheet::split(text.into(), &TableChoices::new(), &|_| false)).filter(|sheet| !sheet.has_names)?;
+    Some(TableBeginning { delimiter: sheet.delimiter, rows: [sheet.titles, vec![sheet.header]].concat() })
+}
+
+/// Like [`find_header`], for a table without column names.
+fn fit_nameless<'b, 'l>(
+    text: &str,
+    beginning: &'b TableBeginning,
+    layouts: &[&'l BankLayout],
+) -> Option<(&'b TableBeginning, usize, Vec<&'l BankLayout>)> {
+    let header = beginning.rows.last()?;
+    let mut fitting: Vec<_> =
+        layouts.iter().copied().filter(|one| one.width == Some(header.cells.len())).collect();
+    fitting.first()?;
     let rows = sample_rows(text, beginning.delimiter, header);
-    StatementError::UnknownLayout(Box::new(LayoutProposal::new(&SampledTable::new(
-        &beginning.rows[..place],
-        header,
-        &rows,
-    ))))
+    let table = SampledTable::new(&[], header, &rows);
+    fitting.retain(|layout| table.suits(layout));
+    (!fitting.is_empty()).then_some((beginning, beginning.rows.len() - 1, fitting))
+}
+
+/// Decodes a file that is no Unicode by the encoding of a layout that then fits it.
+fn recode<'l>(
+    bytes: &[u8],
+    banks: &[&BankLayout],
+    providers: impl Iterator<Item = &'l SettlementLayout>,
+) -> Option<String> {
+    let decode =
+        |encoding: Option<&'static Encoding>, width: Option<usize>, fits: &dyn Fn(&[String]) -> bool| {
+            let encoding = encoding.filter(|_| !crate::sheet::is_unicode(bytes))?;
+            let start = encoding.decode(&bytes[..bytes.len().min(TITLE_BYTES_MAX)]).0;
+            let has_names =
+                |row: &Row| fits(&name_columns(row).iter().map(|name| fold_word(name)).collect::<Vec<_>>());
+            let is_own = match width {
+                Some(_) => find_nameless(&start).and_then(|one| Some(one.rows.last()?.cells.len())) == width,
+                None => split_beginnings(&start).iter().flat_map(|one| &one.rows).any(has_names),
+            };
+            is_own.then(|| encoding.decode(bytes).0.into_owned())
+        };
+    let mut providers = providers.filter_map(|one| decode(one.encoding, one.width, &|names| one.fits(names)));
+    providers
+        .next()
+        .or_else(|| banks.iter().find_map(|one| decode(one.encoding, one.width, &|names| one.fits(names))))
 }
 
 /// Returns the first of one account's `layouts` that the file speaks least against, with a note if it does.
@@ -99,9 +155,11 @@ fn choose_layout<'l>(
 ) -> Result<(&'l BankLayout, Option<String>), StatementError> {
     let header = &beginning.rows[place];
     let rows = sample_rows(text, beginning.delimiter, header);
-    let table = SampledTable::new(&beginning.rows[..place], header, &rows);
+    let mut table = SampledTable::new(&beginning.rows[..place], header, &rows);
+    table.adopt_balance(first);
     let (mut layout, mut doubt) = (first, find_doubt(first, &table));
     for other in others {
+        table.adopt_balance(other);
         let own = find_doubt(other, &table);
         if own.as_ref().map(LayoutDoubt::is_contradiction) < doubt.as_ref().map(LayoutDoubt::is_contradiction)
         {
@@ -114,7 +172,10 @@ fn choose_layout<'l>(
             Ok((layout, Some(format!("check the layout `{}`: {why}", layout.name))))
         }
         Some(LayoutDoubt::Contradicted(why)) => {
-            Err(StatementError::UnknownLayout(Box::new(LayoutProposal::replace(layout, &why, &table))))
+            let sheet = Sheet::split(text.into(), &TableChoices::new(), &|_| false);
+            let mut proposal = LayoutProposal::replace(layout, &why, &sheet);
+            proposal.keep_encoding(layout.encoding);
+            Err(StatementError::UnknownLayout(Box::new(proposal)))
         }
     }
 }
@@ -122,37 +183,36 @@ fn choose_layout<'l>(
 /// Reads a table by the `declared` layout that fits it, or else by a shipped one. `chosen` is the name or the account of a declared one.
 /// `providers` are the declared layouts of settlement files, if the source takes those.
 pub(super) fn read(
-    text: &str,
+    (bytes, text): (&[u8], &str),
     declared: &[BankLayout],
     providers: Option<&[SettlementLayout]>,
     chosen: Option<&str>,
 ) -> Result<StatementFile, StatementError> {
-    let start = &text.as_bytes()[..text.floor_char_boundary(TITLE_BYTES_MAX)];
-    let beginnings = DELIMITERS.map(|delimiter| TableBeginning {
-        delimiter,
-        rows: split_rows(start, delimiter).map_while(Result::ok).take(TITLE_ROWS_MAX).collect(),
-    });
-    let own = providers.into_iter().flatten().filter(|one| chosen.is_none_or(|name| one.name() == name));
-    if let Some(file) = settlement::read(text, &beginnings, own) {
-        return file;
-    }
-    let is_same = |one: &str, other: &str| normalize_account(one, "") == normalize_account(other, "");
-    let own: Vec<_> = declared
+    let providers_chosen =
+        || providers.into_iter().flatten().filter(|one| chosen.is_none_or(|name| one.name() == name));
+    let mut own: Vec<_> = declared
         .iter()
         .filter(|one| chosen.is_none_or(|name| one.name == name || is_same(&one.account, name)))
         .collect();
-    let mut found = find_header(&beginnings, &own);
+    own.sort_by_key(|one| std::cmp::Reverse(one.edition));
+    let recoded = recode(bytes, &own, providers_chosen());
+    let text = recoded.as_deref().unwrap_or(text);
+    let (beginnings, nameless) = (split_beginnings(text), find_nameless(text));
+    if let Some(file) = settlement::read(text, &beginnings, nameless.as_ref(), providers_chosen()) {
+        return file;
+    }
+    let mut found = find_header(&beginnings, &own).or_else(|| fit_nameless(text, nameless.as_ref()?, &own));
     if let (None, Some(name)) = (&found, chosen) {
         let why = if own.is_empty() { "no file in banks/ declares" } else { "it lacks the columns of" };
         return Err(refuse(format!("{why} the account `{}`", crate::shorten(name))));
     }
     let is_declared = found.is_some();
     let shipped = list_unmistakable().iter().filter(|_| !is_declared && providers.is_some());
-    if let Some(file) = settlement::read(text, &beginnings, shipped) {
+    if let Some(file) = settlement::read(text, &beginnings, None, shipped) {
         return file;
     }
     found = found.or_else(|| find_header(&beginnings, &list_shipped().iter().collect::<Vec<_>>()));
-    let Some((beginning, place, fitting)) = found else { return Err(explain_unknown(text, &beginnings)) };
+    let Some((beginning, place, fitting)) = found else { return Err(explain_unknown(bytes)) };
     let (header, titled) = (&beginning.rows[place], find_title_account(&beginning.rows[..place]));
     let names_account =
         |one: &&&BankLayout| titled.as_ref().is_some_and(|account| is_same(&one.account, account));
@@ -214,15 +274,26 @@ fn read_rows(
         last_dated = if reader.is_undated(row) { last_dated } else { row.line };
     };
     let rows = list_data_rows(text, (delimiter, header), LINES_MAX, learn).map_err(refuse)?;
-    let (mut entries, mut file) = (Vec::new(), StatementFile::default());
+    let (mut entries, mut file, mut last_line) = (Vec::new(), StatementFile::default(), 0);
     for row in rows {
         let status = reader.read_status(&row);
         file.has_unread_balances |=
             status != Some(BookingStatus::Booked) && status.is_some() && reader.has_balance(&row);
+        if let Some(more) = reader.read_continuation(&row) {
+            let above = entries.last_mut().filter(|entry: &&mut TableEntry| entry.line == last_line);
+            if let Some(line) = above.map(|above| &mut above.entry.lines[0]) {
+                line.text = join_texts([&line.text, &more]);
+                line.information = join_texts([&line.information, &more]);
+            }
+            continue;
+        }
+        last_line = row.line;
         if status == Some(BookingStatus::Pending) {
             file.not_booked += 1;
         } else if row.fault.is_none()
-            && ((row.line > last_dated && is_footer(&row)) || reader.is_summary(&row))
+            && ((row.line > last_dated && is_footer(&row))
+                || reader.is_summary(&row)
+                || is_remark(&row, entries.is_empty()))
         {
             file.notes.push(format!("line {} is no transfer, and was left out", row.line));
         } else {
@@ -246,6 +317,13 @@ fn is_footer(row: &Row) -> bool {
     };
     names.iter().any(is_label)
         || !names.iter().any(|name| !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+/// Returns true for a row with one cell that has no digit, or with a single word such as a card's number above the first entry.
+fn is_remark(row: &Row, is_first: bool) -> bool {
+    let [cell] = list_filled(row).collect::<Vec<_>>()[..] else { return false };
+    let is_word = cell.chars().all(|letter| letter.is_alphanumeric() || letter == '*') && cell.len() > 12;
+    !cell.contains(|letter: char| letter.is_ascii_digit() || letter == '#') || (is_first && is_word)
 }
 
 /// In our own layout, an id is that of one transfer.

@@ -9,46 +9,84 @@ use rust_decimal::Decimal;
 use syncline_model::document::rows::Row;
 use syncline_model::money::find_decimals;
 
-use super::is_party_or_text;
+use super::words::{REPAYMENT, is_party_or_text};
+use crate::sheet::cells::{DayReader, is_day, names_direction, read_currency, read_number};
+use crate::sheet::{get_cell, list_filled, name_columns, name_place};
 use crate::shorten;
-use crate::statement::layout::{fold_cell, fold_word};
-use crate::statement::table::cells::{DayReader, is_day, names_direction, read_amount};
-use crate::statement::table::grid::{get_cell, name_columns};
+use crate::statement::layout::{BankLayout, ColumnRole, fold_cell, fold_word};
 
 /// Maximum number of different values in a column of directions.
 const DIRECTIONS_MAX: usize = 5;
 
+/// The rows whose texts are searched for words that show a direction.
+const WORDED_ROWS_MAX: usize = 2000;
+
 /// The folded words for money in and for money out, in cells or in the names of two columns.
 #[rustfmt::skip]
-const SIDES: [(&str, &str); 29] = [
+const SIDES: [(&str, &str); 40] = [
     ("+", "-"), ("c", "d"), ("k", "d"), ("h", "s"), ("cr", "dr"), ("cr", "db"), ("crdt", "dbit"),
     ("credit", "debit"), ("credits", "debits"), ("in", "out"), ("incoming", "outgoing"), ("inflow", "outflow"),
     ("deposit", "withdrawal"), ("deposits", "withdrawals"), ("income", "expense"),
     ("haben", "soll"), ("eingang", "ausgang"), ("gutschrift", "belastung"), ("bij", "af"), ("credit", "debet"),
     ("kredit", "debet"), ("kreedit", "deebet"), ("crédit", "débit"), ("crédito", "débito"), ("abono", "cargo"),
     ("haber", "debe"), ("avere", "dare"), ("entrate", "uscite"), ("accrediti", "addebiti"),
+    ("i", "o"), ("einnahme", "ausgabe"), ("einnahmen", "ausgaben"), ("eingaenge", "ausgaenge"), ("ingresos", "gastos"),
+    ("credito", "debito"), ("uznania", "obciążenia"), ("insatt", "uttag"), ("inn", "ut"), ("приход", "расход"), ("кредит", "дебет"),
 ];
 
 // Parts of the folded names of columns, by what the columns have.
-const AMOUNT: &[&str] = &[
-    "amount", "betrag", "montant", "bedrag", "import", "umsatz", "belopp", "beløp", "beløb", "summa",
-    "kwota", "value",
+pub(super) const AMOUNT: &[&str] = &[
+    "amount",
+    "betrag",
+    "montant",
+    "bedrag",
+    "import",
+    "umsatz",
+    "belopp",
+    "beløp",
+    "beløb",
+    "summa",
+    "kwota",
+    "value",
+    "valor",
+    "suma",
+    "částka",
+    "összeg",
+    "сумма",
 ];
-const BALANCE: &[&str] = &["balance", "saldo", "solde", "kontostand"];
+pub(super) const BALANCE: &[&str] =
+    &["balance", "saldo", "solde", "kontostand", "zůstatek", "egyenleg", "остаток"];
 pub(super) const CARD: &[&str] = &["card", "karte", "carte", "tarjeta", "merchant"];
 pub(super) const CURRENCY: &[&str] = &[
-    "currenc", "ccy", "waehrung", "devise", "divisa", "moneda", "munt", "valuta", "valuuta", "valiuta",
+    "currenc",
+    "ccy",
+    "waehrung",
+    "devise",
+    "divisa",
+    "moneda",
+    "munt",
+    "valuta",
+    "valuuta",
+    "valiuta",
     "waluta",
+    "měna",
+    "deviza",
+    "moeda",
+    "валют",
 ];
 pub(super) const FOREIGN: &[&str] =
-    &["foreign", "orig", "fremd", "ursprung", "ursprueng", "oorspr", "instructed"];
+    &["foreign", "orig", "fremd", "ursprung", "ursprueng", "oorspr", "instructed", "intl", "původní"];
 
 /// One column, with a cell for each row that has a day.
 pub(super) struct SampledColumn<'r> {
+    /// Its place in the row, from 0.
+    pub(super) place: usize,
     pub(super) name: String,
     pub(super) folded: String,
     /// False if it has neither a name nor a cell.
     pub(super) is_used: bool,
+    pub(super) has_name: bool,
+    has_days: bool,
     pub(super) cells: Vec<&'r str>,
     /// The number in each cell, as it is signed there. Empty unless at least half of the filled cells have one.
     pub(super) numbers: Vec<Option<Decimal>>,
@@ -58,28 +96,12 @@ pub(super) struct SampledColumn<'r> {
 pub(in crate::statement) struct SampledTable<'r> {
     pub(super) titles: &'r [Row],
     pub(super) columns: Vec<SampledColumn<'r>>,
-}
-
-/// Returns the currencies that a name or a cell has as codes or symbols. `$` stands for too many.
-pub(super) fn list_currencies(text: &str) -> BTreeSet<String> {
-    let text = text.replace('€', " EUR ").replace('£', " GBP ");
-    let words = text.split(|letter: char| !letter.is_alphabetic()).filter(|word| word.len() == 3);
-    // In small letters, most codes are ordinary words too.
-    let is_code = |word: &&str| {
-        find_decimals(word).is_some() || ["eur", "usd", "gbp", "chf"].contains(&&*word.to_lowercase())
-    };
-    words.filter(is_code).map(str::to_uppercase).collect()
-}
-
-/// Reads an amount whose currency and notation are not known.
-pub(super) fn read_number(cell: &str) -> Option<Decimal> {
-    if !cell.contains(|letter: char| letter.is_ascii_digit()) || (!cell.contains(['.', ',']) && is_day(cell))
-    {
-        return None;
-    }
-    // The dinar's code allows three decimals, and ends like those that `$` stands for.
-    let currency = list_currencies(cell).pop_first().unwrap_or_else(|| "KWD".to_owned());
-    [',', '.'].into_iter().find_map(|mark| read_amount(cell, &currency, Some(mark)).ok())
+    /// The line of each row.
+    pub(super) lines: Vec<u64>,
+    /// Cells outside the columns that may be days.
+    pub(super) other_days: Vec<&'r str>,
+    /// The place of the column by which signs are tested.
+    balance: Option<usize>,
 }
 
 /// Returns true for a word that means money out, and false for one that means money in.
@@ -88,14 +110,16 @@ pub(super) fn find_side(word: &str) -> Option<bool> {
 }
 
 impl<'r> SampledColumn<'r> {
-    fn new(name: String, is_named: bool, cells: Vec<&'r str>) -> Self {
+    fn new(place: usize, name: String, is_named: bool, cells: Vec<&'r str>) -> Self {
         let mut numbers: Vec<_> = cells.iter().map(|cell| read_number(cell)).collect();
         let read = numbers.iter().flatten().count();
         if read * 2 < cells.iter().filter(|cell| !matches!(**cell, "" | "-")).count() {
             numbers.clear();
         }
         let is_used = is_named || cells.iter().any(|cell| !cell.is_empty());
-        Self { folded: fold_word(&name), name, is_used, cells, numbers }
+        let filled = || cells.iter().filter(|cell| !cell.is_empty());
+        let has_days = filled().filter(|cell| is_day(cell)).count() * 2 > filled().count();
+        Self { place, folded: fold_word(&name), name, is_used, has_name: is_named, has_days, cells, numbers }
     }
 
     pub(super) fn list_filled(&self) -> impl Iterator<Item = &'r str> {
@@ -106,13 +130,17 @@ impl<'r> SampledColumn<'r> {
         parts.iter().any(|part| self.folded.contains(part))
     }
 
-    fn split_name(&self) -> Vec<String> {
+    pub(super) fn split_name(&self) -> Vec<String> {
         let words = self.name.split(|letter: char| !letter.is_alphabetic());
         words.filter(|word| !word.is_empty()).map(fold_word).collect()
     }
 
     pub(super) fn has_days(&self) -> bool {
-        self.list_filled().filter(|cell| is_day(cell)).count() * 2 > self.list_filled().count()
+        self.has_days
+    }
+
+    pub(super) fn is_named_balance(&self) -> bool {
+        self.is_named(BALANCE) && self.numbers.iter().any(Option::is_some)
     }
 
     /// Returns its numbers, with zero for a cell that has none.
@@ -144,7 +172,7 @@ impl<'r> SampledColumn<'r> {
         let words = self.split_name();
         let has = |wanted: &[&str]| words.iter().any(|word| wanted.contains(&&**word));
         (has(&["fee", "fees", "charge", "charges", "tax", "vat", "mwst", "frais", "kosten"])
-            || self.is_named(&["feeamount", "gebuehr", "entgelt", "commis", "comisi"]))
+            || self.is_named(&["feeamount", "gebuehr", "entgelt", "commis", "comisi", "poplatek"]))
             && !has(&["after", "before", "net", "incl", "including", "excl", "excluding", "nach", "inkl"])
     }
 
@@ -180,14 +208,16 @@ impl<'r> SampledColumn<'r> {
 
     /// Returns true if it has numbers that may be the amounts of the rows. A column of ids has neither decimals nor signs.
     pub(super) fn may_be_amount(&self) -> bool {
-        let is_money = self.list_filled().any(|cell| !cell.bytes().all(|byte| byte.is_ascii_digit()))
+        let is_money = self
+            .list_filled()
+            .any(|cell| !cell.trim_start_matches('\'').bytes().all(|byte| byte.is_ascii_digit()))
             || self.is_named(AMOUNT)
             || self.find_named_side().is_some();
         (self.has_plus() || self.has_minus()) && is_money && !self.is_named(BALANCE)
     }
 
     pub(super) fn has_currencies(&self) -> bool {
-        let is_currency = |cell: &str| cell == "€" || find_decimals(&cell.to_uppercase()).is_some();
+        let is_currency = |cell: &str| find_decimals(&read_currency(cell)).is_some();
         self.list_filled().next().is_some() && self.list_filled().all(is_currency)
     }
 
@@ -294,9 +324,75 @@ impl<'r> SampledTable<'r> {
     pub(in crate::statement) fn new(titles: &'r [Row], header: &Row, rows: &'r [Row]) -> Self {
         let sample = |(place, name)| {
             let cells = rows.iter().map(|row| get_cell(row, place)).collect();
-            SampledColumn::new(name, !get_cell(header, place).is_empty(), cells)
+            let is_named = !get_cell(header, place).is_empty() && name != name_place(place);
+            SampledColumn::new(place, name, is_named, cells)
         };
-        Self { titles, columns: name_columns(header).into_iter().enumerate().map(sample).collect() }
+        let columns: Vec<_> = name_columns(header).into_iter().enumerate().map(sample).collect();
+        let balance = columns.iter().position(SampledColumn::is_named_balance);
+        Self {
+            titles,
+            columns,
+            lines: rows.iter().map(|row| row.line).collect(),
+            other_days: Vec::new(),
+            balance,
+        }
+    }
+
+    /// Tests signs by the balances that `layout` reads, or else by those that it does not ignore.
+    pub(in crate::statement) fn adopt_balance(&mut self, layout: &BankLayout) {
+        let own = layout
+            .columns
+            .get(&ColumnRole::Balance)
+            .and_then(|names| names.iter().find_map(|name| self.find(name)));
+        let named = || {
+            self.columns.iter().find(|one| one.is_named_balance() && !layout.ignored.contains(&one.folded))
+        };
+        self.balance = own.filter(|one| !one.numbers.is_empty()).or_else(named).map(|one| one.place);
+    }
+
+    /// Returns true if the cells are of the kinds that `layout` expects. Nothing else tells tables without column names apart.
+    pub(in crate::statement) fn suits(&self, layout: &BankLayout) -> bool {
+        layout.columns.iter().all(|(role, names)| {
+            names.iter().map(|name| self.find(name)).all(|column| {
+                column.is_some_and(|one| match role {
+                    ColumnRole::Date => one.has_days,
+                    ColumnRole::Currency => one.has_currencies(),
+                    ColumnRole::Amount | ColumnRole::Credit | ColumnRole::Debit | ColumnRole::Balance => {
+                        !one.numbers.is_empty()
+                    }
+                    ColumnRole::Text | ColumnRole::Name => !one.has_days,
+                    _ => true,
+                })
+            })
+        })
+    }
+
+    pub(super) fn has_card_title(&self) -> bool {
+        self.titles
+            .iter()
+            .flat_map(list_filled)
+            .any(|cell| CARD.iter().any(|part| fold_word(cell).contains(part)))
+    }
+
+    /// Returns the sign of each row's amount whose cells have one of `words`: true for a minus.
+    pub(super) fn list_signs_beside(&self, amounts: &[Decimal], words: &[&str]) -> Vec<bool> {
+        let texts: Vec<_> =
+            self.columns.iter().filter(|one| one.numbers.is_empty() && !one.has_days).collect();
+        let has_word = |row: &usize| {
+            texts
+                .iter()
+                .map(|one| fold_word(one.cells[*row]))
+                .any(|cell| words.iter().any(|word| cell.contains(word)))
+        };
+        let rows = (0..amounts.len()).filter(|row| !amounts[*row].is_zero()).take(WORDED_ROWS_MAX);
+        rows.filter(has_word).map(|row| amounts[row] < Decimal::ZERO).collect()
+    }
+
+    /// Returns true if it may be a card's statement, in which purchases are positive and the balance is a debt.
+    pub(super) fn resembles_card(&self, amounts: &[Decimal]) -> bool {
+        self.has_card_title()
+            || self.columns.iter().any(|one| one.is_named(CARD))
+            || self.list_signs_beside(amounts, REPAYMENT).contains(&true)
     }
 
     /// Returns the column that a layout gets by this folded name: the first that has it.
@@ -305,11 +401,11 @@ impl<'r> SampledTable<'r> {
     }
 
     pub(super) fn find_balance(&self) -> Option<&SampledColumn<'r>> {
-        self.columns.iter().find(|one| one.is_named(BALANCE) && one.numbers.iter().any(Option::is_some))
+        self.columns.get(self.balance?)
     }
 
     /// Compares the first row's day with the last row's.
-    fn compare_days(&self) -> Option<Ordering> {
+    pub(super) fn compare_days(&self) -> Option<Ordering> {
         let (column, mut days) = (self.columns.iter().find(|one| one.has_days())?, DayReader::new(None));
         column.cells.iter().for_each(|cell| days.learn(cell));
         Some(days.read(column.cells.first()?).ok()?.cmp(&days.read(column.cells.last()?).ok()?))

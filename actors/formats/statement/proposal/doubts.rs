@@ -2,10 +2,10 @@
 
 use rust_decimal::Decimal;
 
-use super::columns::{FOREIGN, SampledColumn, SampledTable, find_side, list_currencies};
+use super::columns::{FOREIGN, SampledColumn, SampledTable, find_side};
+use crate::sheet::cells::{list_currencies, names_direction, read_currency};
 use crate::shorten;
 use crate::statement::layout::{BankLayout, ColumnRole, MoneyDirection, fold_cell};
-use crate::statement::table::cells::names_direction;
 
 /// How a layout answers a doubt about a column.
 const ADVICE: &str = ". If it does, name it as the column `direction`; if not, list it in `ignore`";
@@ -36,7 +36,7 @@ pub(in crate::statement) fn find_doubt(layout: &BankLayout, table: &SampledTable
     let check = LayoutCheck { layout, table };
     let Some(amount) = check.find(ColumnRole::Amount) else {
         let debit = check.find(ColumnRole::Debit)?;
-        let mixed = (debit.has_minus() && debit.has_plus()).then(|| {
+        let mixed = (debit.has_minus() && debit.has_plus() && layout.has_signed_sides.is_none()).then(|| {
             LayoutDoubt::Possible(format!(
                 "`{}` has amounts with and without a minus, and all are read as money out",
                 shorten(&debit.name)
@@ -148,6 +148,7 @@ impl<'c> LayoutCheck<'c> {
         let is_settled = |one: &SampledColumn<'_>, value: &str| {
             let value = fold_cell(value);
             find_side(&value) == Some(is_debit)
+                || self.layout.seen.contains(&value)
                 || one
                     .cells
                     .iter()
@@ -208,8 +209,7 @@ impl<'c> LayoutCheck<'c> {
             (self.find(ColumnRole::Currency), self.layout.currency.as_deref().unwrap_or_default());
         let read = |row: usize| match column.map_or("", |one| one.cells[row]) {
             "" => usual.to_owned(),
-            "€" => "EUR".to_owned(),
-            code => code.to_uppercase(),
+            code => read_currency(code),
         };
         let used = || (0..amount.cells.len()).map(read).filter(|code| !code.is_empty());
         let describe =
@@ -233,7 +233,7 @@ impl<'c> LayoutCheck<'c> {
         let differs = |one: &&SampledColumn<'_>| {
             one.has_currencies()
                 && !one.is_named(FOREIGN)
-                && one.list_filled().any(|cell| cell != "€" && !cell.eq_ignore_ascii_case(usual))
+                && one.list_filled().any(|cell| read_currency(cell) != usual)
         };
         let other = self.list_unread().find(differs)?;
         Some(LayoutDoubt::Possible(format!("{}, but there is {}", describe(usual), other.describe())))

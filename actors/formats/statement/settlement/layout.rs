@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use encoding_rs::Encoding;
 use syncline_model::document::Item;
 
 use crate::statement::layout::{
     BookingStatus, DATE_ORDERS, DECIMAL_MARKS, DateOrder, STATUSES, add_words, find_shipped, fold_word,
-    read_shipped, read_texts,
+    read_encoding, read_shipped, read_texts, read_width,
 };
 
 /// The first two count without being declared.
@@ -100,6 +101,9 @@ pub struct SettlementLayout {
     pub(super) name: String,
     /// The folded names of each role's columns.
     pub(super) columns: BTreeMap<Column, Vec<String>>,
+    /// The number of cells in each row, if the files have no column names.
+    pub(in crate::statement) width: Option<usize>,
+    pub(in crate::statement) encoding: Option<&'static Encoding>,
     pub(super) dates: Option<DateOrder>,
     pub(super) decimal_mark: Option<char>,
     pub(super) statuses: BTreeMap<String, BookingStatus>,
@@ -137,6 +141,7 @@ impl SettlementLayout {
             None => Self::default(),
         };
         layout.name = name.value;
+        (layout.encoding, layout.width) = (read_encoding(&mut top), read_width(&mut top));
         layout.dates = top.optional_choice("dates", &DATE_ORDERS).map(|order| order.value);
         layout.decimal_mark = top.optional_choice("decimals", &DECIMAL_MARKS).map(|mark| mark.value);
         if let Some(mut columns) = top.optional_map("columns") {
@@ -181,7 +186,7 @@ impl SettlementLayout {
     }
 
     /// Returns true if a file with these folded column names has all that the amounts depend on.
-    pub(super) fn fits(&self, names: &[String]) -> bool {
+    pub(in crate::statement) fn fits(&self, names: &[String]) -> bool {
         let is_optional =
             |role: &Column| matches!(role, Column::Id | Column::Account | Column::Fee | Column::Text);
         self.columns

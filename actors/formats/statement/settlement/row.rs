@@ -9,9 +9,9 @@ use syncline_model::money::find_decimals;
 
 use super::SettledLine;
 use super::layout::{SettledKind, SettlementColumn as Column, SettlementLayout};
+use crate::sheet::cells::{DayReader, read_amount};
 use crate::shorten;
 use crate::statement::layout::{BookingStatus, fold_cell};
-use crate::statement::table::cells::{DayReader, read_amount};
 use crate::statement::table::grid::RoleColumns;
 
 /// Maximum number of a text's words that are kept as references.

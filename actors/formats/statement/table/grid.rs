@@ -2,44 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use syncline_model::document::rows::{Row, RowFormat, RowSplitter, describe_spoiled};
+use syncline_model::document::rows::{Row, describe_spoiled};
 
+use crate::sheet::cells::fold_word;
+pub(in crate::statement) use crate::sheet::{get_cell, name_columns, split_rows};
 use crate::shorten;
-use crate::statement::layout::fold_word;
 
 /// The columns of one row of names, by their roles.
 pub(in crate::statement) struct RoleColumns<'r, R> {
     header: &'r Row,
     /// Has only the roles that the file has.
     places: BTreeMap<R, Vec<usize>>,
-}
-
-pub(in crate::statement) fn get_cell(row: &Row, place: usize) -> &str {
-    row.cells.get(place).and_then(Option::as_deref).unwrap_or_default().trim()
-}
-
-/// Returns the rows that have a cell, or the error of an open quote.
-pub(in crate::statement) fn split_rows(
-    text: &[u8],
-    delimiter: u8,
-) -> impl Iterator<Item = Result<Row, String>> + use<> {
-    let mut rows = RowSplitter::new(RowFormat::Csv { delimiter }, 1);
-    rows.push(text);
-    rows.end();
-    let rows = std::iter::from_fn(move || rows.next_row().map_err(|open| open.to_string()).transpose());
-    let has_cell =
-        |row: &Row| row.fault.is_some() || (0..row.cells.len()).any(|place| !get_cell(row, place).is_empty());
-    rows.filter(move |row| row.as_ref().map_or(true, has_cell))
-}
-
-/// Returns the names of a table's columns. One without a name is called by its place: `column 7`.
-pub(in crate::statement) fn name_columns(header: &Row) -> Vec<String> {
-    let name = |place| {
-        Some(get_cell(header, place))
-            .filter(|name| !name.is_empty())
-            .map_or_else(|| format!("column {}", place + 1), str::to_owned)
-    };
-    (0..header.cells.len()).map(name).collect()
 }
 
 /// Returns the rows below `header`, after it has shown them all to `learn`.

@@ -5,16 +5,17 @@ use rust_decimal::Decimal;
 use syncline_model::document::rows::Row;
 use syncline_model::money::find_decimals;
 
-use super::cells::{DayReader, names_direction, read_amount};
 use super::grid::{RoleColumns, get_cell};
+use crate::sheet::cells::{DayReader, names_direction, read_amount, read_currency};
 use crate::statement::layout::{BankLayout, BookingStatus, ColumnRole, MoneyDirection, fold_cell, fold_word};
 use crate::statement::{BankEntry, BankLine, TransactionKind, is_reference, join_texts};
 
 /// The folded texts of the rows in which some banks give a balance or a sum, with a day and in the column of the amounts.
 #[rustfmt::skip]
-const SUMMARIES: [&str; 19] = [
+const SUMMARIES: [&str; 27] = [
     "openingbalance", "closingbalance", "balancebroughtforward", "balancecarriedforward", "turnover",
     "anfangssaldo", "endsaldo", "beginsaldo", "eindsaldo", "soldeinitial",
+    "beginningbalance", "endingbalance", "previousbalance", "saldoanterior", "saldoinicial", "saldofinal", "saldoiniziale", "saldofinale",
     "algsaldo", "lõppsaldo", "kaeive", "likutispradžiai", "likutispabaigai", "apyvarta",
     "sākumaatlikums", "beiguatlikums", "apgrozījums",
 ];
@@ -86,6 +87,14 @@ impl<'r> EntryReader<'r> {
             .contains(|letter: char| letter.is_ascii_digit() || letter == '#')
     }
 
+    /// Returns the text of a row that only continues the one above it.
+    pub(super) fn read_continuation(&self, row: &Row) -> Option<String> {
+        let roles = [ColumnRole::Date, ColumnRole::Amount, ColumnRole::Credit, ColumnRole::Debit];
+        let is_bare = row.fault.is_none() && roles.iter().all(|role| self.columns.get(row, *role).is_empty());
+        let text = join_texts(self.columns.list(row, ColumnRole::Text).map(|(_, cell)| cell));
+        (self.layout.is_wrapped && is_bare && !text.is_empty()).then_some(text)
+    }
+
     /// Returns true if a row with a day gives a balance or a sum, and has no other party.
     pub(super) fn is_summary(&self, row: &Row) -> bool {
         !self.layout.is_plain
@@ -99,7 +108,9 @@ impl<'r> EntryReader<'r> {
     /// Returns the status of a row; `None` if its word is not known.
     pub(super) fn read_status(&self, row: &Row) -> Option<BookingStatus> {
         let direction = self.layout.directions.get(&fold_cell(self.columns.get(row, ColumnRole::Direction)));
-        if direction == Some(&MoneyDirection::Unmoved) {
+        // Some banks write the status in the place of the day.
+        let day = fold_word(self.columns.get(row, ColumnRole::Date));
+        if direction == Some(&MoneyDirection::Unmoved) || ["pending", "vorgemerkt"].contains(&&*day) {
             return Some(BookingStatus::Pending);
         }
         if !self.columns.has(ColumnRole::Status) {
@@ -129,7 +140,14 @@ impl<'r> EntryReader<'r> {
                 (Some(credit), Some(debit)) if !credit.is_zero() && !debit.is_zero() => {
                     Err("it has both a credit and a debit".to_owned())
                 }
-                (credit, debit) => Ok(credit.unwrap_or_default() - debit.unwrap_or_default().abs()),
+                (credit, debit) => {
+                    let (credit, debit) = (credit.unwrap_or_default(), debit.unwrap_or_default());
+                    Ok(match self.layout.has_signed_sides {
+                        Some(true) => credit - debit,
+                        Some(false) => credit.abs() - debit.abs(),
+                        None => credit - debit.abs(),
+                    })
+                }
             };
         }
         let amount =
@@ -200,8 +218,7 @@ impl<'r> EntryReader<'r> {
         let date = read_day(ColumnRole::Date)?;
         let currency = match self.columns.get(row, ColumnRole::Currency) {
             "" => self.layout.currency.clone().unwrap_or_default(),
-            "€" => "EUR".to_owned(),
-            code => code.to_uppercase(),
+            code => read_currency(code),
         };
         if find_decimals(&currency).is_none() {
             return Err(self.columns.refuse(row, ColumnRole::Currency, "is no currency, such as EUR"));
