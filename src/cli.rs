@@ -66,6 +66,7 @@ mod start;
 mod statement;
 mod store;
 mod sync;
+mod table;
 mod test;
 mod tie_out;
 mod top;
@@ -190,6 +191,8 @@ enum CliCommand {
     /// List sources, check that no message is missing, control polling.
     #[command(subcommand)]
     Source(source::SourceCommand),
+    /// Import any table, after showing how it is read.
+    Import(table::Args),
     /// Import a CSV or NDJSON file.
     Batch(batch::Args),
     /// Import a bank statement as the bank gives it.
@@ -351,6 +354,7 @@ pub async fn run(cli: Cli) -> ExitCode {
         CliCommand::Source(command) => command.run(out).await,
         CliCommand::Reconcile(args) => reconcile::run(args, out).await,
         CliCommand::Sync(command) => Box::pin(command.run(out)).await,
+        CliCommand::Import(args) => Box::pin(table::run(args, out)).await,
         CliCommand::Statement(command) => Box::pin(command.run(out)).await,
         CliCommand::Batch(args) => Box::pin(batch::run(args, out)).await,
         CliCommand::Connectors(command) => Box::pin(command.run(out)).await,

@@ -28,6 +28,7 @@ mod finance;
 mod first_run;
 mod form;
 mod home;
+mod import;
 mod inbox;
 mod json;
 mod linked;
@@ -142,6 +143,12 @@ pub use form::{
 pub use home::{
     CloseProgress, CountedFigure, CountedQuery, CountedRecords, DayOutcome, FlowChoice, FlowMilestone,
     OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, StopCause, TimeBand,
+};
+#[doc(hidden)]
+pub use import::{
+    AccountSummary, BankAccount, ColumnView, IGNORED, ImportKind, ImportRequest, ImportStage, ImportTarget,
+    ImportedRow, ImportedStatement, OperateImports, TableAnswer, TableChoices, TableImport, TableQuestion,
+    TableSetting, TableView,
 };
 pub use inbox::{
     CauseGroup, CommentInfo, ConsoleStatus, Inbox, InboxViews, KnownFault, ME, Money, NOBODY, OperateInbox,

@@ -204,6 +204,11 @@ pub trait Operate:
     fn finance(&self) -> Option<&dyn crate::OperateFinance> {
         None
     }
+    /// Returns the operations of the importer, if there are any.
+    #[doc(hidden)]
+    fn imports(&self) -> Option<&dyn crate::OperateImports> {
+        None
+    }
     /// Returns the operations on lookup tables, if there are any.
     #[doc(hidden)]
     fn tables(&self) -> Option<&dyn crate::OperateTables> {

@@ -31,6 +31,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
             "command",
             "exceptions",
             "approvals",
+            "import",
             "statement",
             "batch",
             "sync",

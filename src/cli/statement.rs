@@ -100,7 +100,7 @@ impl StatementCommand {
             let advice = if proposal.list_questions().is_empty() {
                 let given = [source, ("layout", Some(&*layout)), ("preview", Some("yes"))];
                 let signed = render_signed(&send(&client, &content, given).await?);
-                let advice = "If these lines are right, save the layout as config/banks/my_bank.yaml and apply it, or confirm it in the console under Bank:";
+                let advice = "If these lines are right, save the layout as config/banks/my_bank.yaml and apply it, or let `syncline import` save it:";
                 format!("The proposed layout reads the file like this:\n\n{signed}\n\n{}", wrap(advice, 0))
             } else {
                 render_questions(proposal)
@@ -116,7 +116,7 @@ fn render_questions(proposal: &LayoutProposal) -> String {
     for question in proposal.list_questions() {
         let _ = write!(text, "\n- {}", wrap(&question, 2).trim_start());
     }
-    let advice = "Answer in the console under Bank. Or complete this layout, save it as my_bank.yaml, and check its lines by adding `--layout my_bank.yaml`:";
+    let advice = "Answer with `syncline import`, or in the console under Bank. Or complete this layout, save it as my_bank.yaml, and check its lines by adding `--layout my_bank.yaml`:";
     format!("{text}\n\n{}", wrap(advice, 0))
 }
 

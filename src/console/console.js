@@ -73,3 +73,28 @@ document.addEventListener("keydown", (event) => {
   search.focus();
   search.select();
 });
+
+// The importer's lines follow each choice. A text that is being typed, and the keyboard's place, stay as they are.
+let redraws = 0;
+main.querySelector(".importer")?.classList.add("redraws");
+main.addEventListener("change", async ({ target }) => {
+  const form = target.closest(".importer");
+  if (!form || !target.matches("select, [type=radio], [type=checkbox]")) return;
+  const turn = (redraws += 1);
+  form.setAttribute("aria-busy", "true");
+  const answer = await fetch(form.action, { method: "POST", body: new FormData(form) }).catch(() => null);
+  const page = new DOMParser().parseFromString((await answer?.text().catch(() => "")) ?? "", "text/html");
+  if (turn !== redraws) return;
+  const next = page.querySelector("main .importer");
+  // The ordinary way shows what has gone wrong.
+  if (!next) return form.requestSubmit(form.querySelector("[value=check]"));
+  for (const input of form.querySelectorAll("input[list]")) {
+    if (input.value !== input.defaultValue && next.elements[input.name]) next.elements[input.name].value = input.value;
+  }
+  const [focused, left] = [document.activeElement.name, form.querySelector(".sheet")?.scrollLeft];
+  next.classList.add("redraws");
+  main.replaceChildren(...next.parentElement.children);
+  next.querySelector(".sheet")?.scrollTo(left ?? 0, 0);
+  const same = [...next.elements].find((control) => control.name === focused && control.type !== "radio" && control.tabIndex >= 0);
+  (same ?? next.querySelector(".ask input, .totals input, .totals button"))?.focus({ preventScroll: true });
+});

@@ -4,8 +4,9 @@ use axum::body::Body;
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use syncline_api::{
-    AgeingTable, ConsoleEdit, DeploymentReview, EditRequest, FetchReport, FetchRequest, MappingOffer,
-    OperateFinance, Page, SetupFinding, StatementReport, StatementRequest,
+    AgeingTable, ConsoleEdit, DeploymentReview, EditRequest, FetchReport, FetchRequest, ImportRequest,
+    MappingOffer, OperateFinance, OperateImports, Page, SetupFinding, StatementReport, StatementRequest,
+    TableImport,
 };
 use syncline_base::problem::HttpProblem;
 
@@ -17,6 +18,7 @@ use super::{Backend, ConsoleState};
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new()
         .route("/v1/statements", post(import))
+        .route("/v1/imports", post(import_table))
         .route("/v1/mappings", get(offer))
         .route("/v1/edits", get(list_edits).post(edit))
         .route("/v1/fetch", post(fetch))
@@ -26,6 +28,28 @@ pub(super) fn routes() -> Router<ConsoleState> {
 
 pub(crate) fn find_finance(backend: &Backend) -> Result<&dyn OperateFinance, HttpProblem> {
     backend.operate.finance().ok_or_else(|| HttpProblem::not_found("this node has no operations for finance"))
+}
+
+pub(crate) fn find_imports(backend: &Backend) -> Result<&dyn OperateImports, HttpProblem> {
+    backend.operate.imports().ok_or_else(|| HttpProblem::not_found("this node imports no tables"))
+}
+
+async fn import_table(
+    OperatorCaller(who): OperatorCaller,
+    backend: Backend,
+    mut params: QueryParams,
+    body: Body,
+) -> Result<Json<TableImport>, HttpProblem> {
+    let [choices, preview] = ["choices", "preview"].map(|name| params.take_text(name));
+    params.finish("choices, preview")?;
+    if preview.as_ref().is_some_and(|word| word != "yes") {
+        return Err(HttpProblem::bad_request("write `preview=yes`, or leave it out"));
+    }
+    let choices = serde_json::from_str(choices.as_deref().unwrap_or("{}")).map_err(|_why| {
+        HttpProblem::bad_request(r#"write `choices` as a JSON object of texts, such as {"currency": "EUR"}"#)
+    })?;
+    let ask = ImportRequest { content: read_upload(body).await?, choices, is_preview: preview.is_some() };
+    find_imports(&backend)?.import_table(&who, ask).await.map(Json).map_err(to_problem)
 }
 
 async fn import(

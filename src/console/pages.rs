@@ -29,6 +29,7 @@ mod failure;
 mod figures;
 mod home;
 mod icons;
+mod import;
 mod inbox;
 mod integrations;
 mod internals;
@@ -156,7 +157,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .layer(middleware::from_fn_with_state(state.clone(), sign_on::extend_session))
         .layer(middleware::from_fn_with_state(state.clone(), failure::complete_error_page))
         .merge(evidence::upload_routes())
-        .merge(statements::upload_routes())
+        .merge(import::upload_routes())
         .layer(middleware::from_fn_with_state(state.clone(), navigation::load_status))
         .layer(middleware::from_fn_with_state(state.clone(), names::apply))
         .layer(middleware::from_fn_with_state(state.limit_to_nobody(), titles::apply))
@@ -181,6 +182,7 @@ async fn serve_style() -> impl IntoResponse {
             include_str!("cards.css"),
             include_str!("finance.css"),
             include_str!("pages/system/system.css"),
+            include_str!("pages/import/import.css"),
             include_str!("pages/debug/debug.css"),
             include_str!("pages/start/start.css"),
             include_str!("pages/close/report.css")

@@ -60,6 +60,8 @@ use pipeline::receiver::SourceReceiver;
 pub use pipeline::replay::{ReplayError, ReplayInput};
 #[doc(hidden)]
 pub use pipeline::shapes::CHANGED;
+#[doc(hidden)]
+pub use pipeline::statements::upload::UploadResult;
 pub use pipeline::statements::upload::{StatementUpload, read_statement_files};
 pub use pipeline::{decode, fate, feed, gate};
 use source::SourceDef;

@@ -172,7 +172,11 @@ impl OperationsService {
     }
 
     /// Waits while lines are being booked.
-    async fn follow_lines(&self, lines: &mut [ReportedLine], is_preview: bool) -> Result<(), Refusal> {
+    pub(crate) async fn follow_lines(
+        &self,
+        lines: &mut [ReportedLine],
+        is_preview: bool,
+    ) -> Result<(), Refusal> {
         let (began, mut moved) = (Instant::now(), Instant::now());
         lines.sort_by_key(|line| line.fate);
         for line in lines

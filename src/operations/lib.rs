@@ -76,6 +76,7 @@ mod figures;
 mod files;
 mod finance;
 mod gauges;
+mod import;
 mod inbox;
 mod interventions;
 mod linked;
@@ -628,6 +629,10 @@ impl api::Operate for OperationsService {
 
     fn privacy(&self) -> Option<&dyn api::OperatePrivacy> {
         self.privacy.is_some().then_some(self)
+    }
+
+    fn imports(&self) -> Option<&dyn api::OperateImports> {
+        Some(self)
     }
 
     fn finance(&self) -> Option<&dyn api::OperateFinance> {

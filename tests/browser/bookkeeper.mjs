@@ -27,7 +27,7 @@ async function reloadUntil(locator) {
 async function upload(file) {
   await open('Bank');
   await page.getByLabel('File', { exact: true }).setInputFiles(file);
-  await button('Preview').click();
+  await button('Check the file').click();
 }
 
 async function openSystem(name) {
@@ -106,21 +106,16 @@ const steps = {
 
   async upload() {
     await upload(given.file);
-    await see('does not know the columns');
-    await page.getByLabel('amounts without a sign').selectOption('credit');
-    await button('Show the lines').click();
-    await see('Money out: −€800.00 in 1 line');
-    await inspect('layout');
-    await page.getByLabel('Name of the account').fill('House bank');
-    await button('Confirm the layout').click();
-    await see('The layout is saved');
-    await page.waitForTimeout(given.restart_ms);
-    await button('Preview the file').click();
-    await see('read as the layout house_bank');
-    await inspect('preview');
-    await button('Import').click();
+    await page.getByRole('radio', { name: /A minus is money out/ }).check();
+    await see('You have said which lines are money in');
+    assert.match(await page.locator('.figures').innerText(), /Money out, 1 line\s+−€800.00/);
+    await page.getByRole('combobox', { name: /^Account/ }).fill('House bank');
+    await inspect('check');
+    await button('Import 4 lines').click();
     await page.getByRole('heading', { name: 'Result' }).waitFor();
-    assert.match(await page.locator('dl').innerText(), /^Booked\s+2\s+Held\s+1\s+No receipt\s+1\s+Not booked by the bank\s+1$/);
+    await see('pending or failed at the bank: 1 row');
+    // The node restarts for the new layout, and then books the lines.
+    await page.waitForTimeout(given.restart_ms);
     await inspect('import');
   },
 

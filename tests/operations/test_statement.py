@@ -2,62 +2,40 @@
 
 import time
 import unittest
-from html.parser import HTMLParser
 
 from tests.kit.node import wait_until
 
 from .site import Site
 
-# A table, what its proposal asks, a person's answer in the form, and the signed lines that follow.
+# A table, what its proposal asks, a person's answer, and the signed lines that follow.
 DOUBTFUL = [
     (
         "Transaction Date,Transaction Description,Debit Amount,Credit Amount\n2026-12-14,Paper,35.00,\n2026-12-15,INV-1,,20.00",
         "In which currency",
-        {"currency": "EUR"},
+        "currency=EUR",
         ["-35.00 EUR", "20.00 EUR"],
     ),
     (
         "Direction,Created on,Source fee amount,Source name,Source amount (after fees),Reference\n"
         "OUT,2026-12-14,0.06,Us,35.00,Paper\nIN,2026-12-15,0.50,Globex Ltd,20.00,INV-2",
         "Which column has the amount",
-        {"column.amount": "Source amount (after fees)", "currency": "EUR"},
+        "E=amount currency=EUR",
         ["-35.00 EUR", "20.00 EUR"],
     ),
     (
         "Datum,Empfänger,Verwendungszweck,Betrag (EUR),Betrag (Fremdwährung),Fremdwährung\n"
         "2026-12-15,Globex Ltd,INV-2,20.00,22.10,USD",
         "Which rows are money in",
-        {"column.amount": "Betrag (EUR)", "currency": "EUR", "unsigned": "credit"},
+        "signs=credit",
         ["20.00 EUR"],
     ),
 ]
 
 
-class BankPage(HTMLParser):
-    """The console's page Bank, used as a browser without scripts uses it."""
-
-    def __init__(self, node, **fields):
-        super().__init__()
-        parts = (f'--part\r\ncontent-disposition: form-data; name="{name}"\r\n\r\n{text}\r\n' for name, text in fields.items())
-        self.node, self.fields, self.text = node, {}, ""
-        form = {"content-type": "application/x-www-form-urlencoded"}
-        session = node.fetch("POST", "/login", f"token={node.token}".encode(), form, follows_redirects=False)
-        headers = {"content-type": "multipart/form-data; boundary=part", "cookie": session.headers["set-cookie"].split(";")[0]}
-        self.feed(node.fetch("POST", "/statements", f"{''.join(parts)}--part--\r\n".encode(), headers).raise_for_status().text)
-
-    def handle_starttag(self, tag, attrs):
-        attrs = dict(attrs)
-        if tag in ("input", "select") and attrs.get("type") != "file":
-            self.last = attrs.get("name")
-            self.fields[self.last] = attrs.get("value") or ""
-        elif tag == "option" and "selected" in attrs:
-            self.fields[self.last] = attrs["value"]
-
-    def handle_data(self, data):
-        self.text += data
-
-    def press(self, step, answers):
-        return BankPage(self.node, **self.fields | answers | {"step": step})
+def answer(site, table, choices="", *more):
+    """Runs the importer with `choices`, which have spaces between them."""
+    (site.folder / "table.csv").write_text(table)
+    return site.report("import table.csv", *(f"--set={choice}" for choice in choices.split()), *more)
 
 
 def import_table(site, table, *more):
@@ -97,7 +75,7 @@ class Statement(unittest.TestCase):
         with Site("embedded") as site:
             site.open()
             node = site.nodes["a"]
-            for number, (table, question, answers, amounts) in enumerate(DOUBTFUL):
+            for number, (table, question, choices, amounts) in enumerate(DOUBTFUL):
                 report = import_table(site, table)
                 self.assertEqual((report["refused"], len(report["lines"])), (1, 1))
                 unchanged = node.fetch("POST", "/v1/edits", {"do": "layout", "name": "bank", "layout": report["proposal"]})
@@ -106,16 +84,18 @@ class Statement(unittest.TestCase):
                 self.assertIn(question, printed)
                 self.assertLessEqual(max(map(len, printed.splitlines())), 80)
                 (site.folder / "pasted.yaml").write_text(printed[printed.index("bank: ") :])
-                self.assertIn("currency", site.run("statement import bank.csv --layout pasted.yaml", codes=(1, 2)).stderr)
+                site.run("statement import bank.csv --layout pasted.yaml", codes=(2,))
 
-                page = BankPage(node, file=table, step="preview").press("layout", {"name": f"bank {number}"})
-                self.assertIn(question, page.text)
-                page = page.press("layout", answers)
-                self.assertRegex(page.text, r"not saved yet.*Money in: 20.00 EUR in 1 line")
+                unanswered = answer(site, table, f"account=bank_{number}", "--yes")
+                self.assertEqual((unanswered["stage"], len(unanswered["questions"])), ("checked", 1))
+                self.assertEqual(list_amounts(answer(site, table, choices)), amounts)
+                self.assertEqual(answer(site, table, choices, "--yes")["questions"][0]["key"], "account")
                 self.assertEqual(len(site.ask("edits")["items"]), number)
-                self.assertIn("The layout is saved", page.press("layout", {}).text)
+                imported = answer(site, table, f"{choices} account=bank_{number}", "--yes")
+                self.assertEqual((imported["stage"], list_amounts(imported)), ("imported", amounts))
                 wait_for_layout(site, table, f"bank_{number}")
-                self.assertEqual(list_amounts(import_table(site, table)), amounts)
+                again = import_table(site, table)
+                self.assertEqual((list_amounts(again), again["under_way"], again["refused"]), (amounts, 0, 0))
 
             invoice = bill(site, 0)
             ordinary = f"id,date,amount,currency,name,text\n1,{time.strftime('%F')},238.00,EUR,Acme GmbH,{invoice}"
@@ -124,35 +104,24 @@ class Statement(unittest.TestCase):
     def test_an_answer_on_a_day_of_receipts_makes_no_later_debit_a_receipt(self):
         with Site("embedded") as site:
             site.open()
-            node, head = site.nodes["a"], "Date,Name,Message,Amount,Currency,Tapahtuma\n"
+            head = "Date,Name,Message,Amount,Currency,Tapahtuma\n"
             receipt, debit = "2026-12-28,Aino,INV-4,119.00,EUR,Pano\n", "2026-12-29,Posti Oy,Parcels,45.10,EUR,Otto\n"
-            page = BankPage(node, file=head + receipt, step="preview")
-            self.assertEqual(page.fields["column.direction"], "Tapahtuma")
-            page = page.press("lines", {"name": "first", "unsigned": "credit"})
-            self.assertIn("The layout is saved", page.press("layout", {}).text)
+            self.assertEqual(answer(site, head + receipt, "signs=credit account=first", "--yes")["stage"], "imported")
             wait_for_layout(site, head + receipt, "first")
 
             [refusal] = import_table(site, head + debit)["lines"]
-            self.assertIn("whether `Otto` in `Tapahtuma` is money in or out", refusal["why"])
-            page = BankPage(node, file=head + debit, step="import")
-            page = page.press("lines", {"name": "second", "direction.debit": "Otto"})
-            self.assertIn("The layout is saved", page.press("layout", {}).text)
-            wait_for_layout(site, head + debit, "second")
-            self.assertEqual(list_amounts(import_table(site, head + receipt + debit)), ["-45.10 EUR", "119.00 EUR"])
-
-            # A column that gives no direction is answered for good.
-            table = "Date,Payer,Memo,Amount EUR,Channel\n2026-12-28,Anna,INV-5,20.00,Web\n2026-12-28,Bert,INV-6,30.00,App"
-            page = BankPage(node, file=table, step="preview")
-            page = page.press("lines", {"name": "third", "column.direction": "", "unsigned": "credit"})
-            self.assertIn("The direction may be in Channel", page.text)
-            self.assertIn("The layout is saved", page.press("lines", {"ignore.0": "yes"}).press("layout", {}).text)
-            wait_for_layout(site, table, "third")
-            self.assertEqual(list_amounts(import_table(site, table)), ["20.00 EUR", "30.00 EUR"])
+            self.assertIn("`Tapahtuma` (Otto) may give the direction", refusal["why"])
+            [question] = answer(site, head + receipt + debit, "", "--yes")["questions"]
+            [right] = (one["choices"] for one in question["answers"] if one["label"].startswith("“Pano” is money in"))
+            choices = " ".join(f"{key}={value}" for key, value in right.items())
+            both = answer(site, head + receipt + debit, choices, "--yes")
+            self.assertEqual((list_amounts(both), both["counts"]["known"]), (["-45.10 EUR", "119.00 EUR"], 1))
+            wait_for_layout(site, head + debit, "first_2")
 
     def test_our_refund_pays_no_invoice_also_if_a_saved_layout_ignores_its_direction(self):
         with Site("embedded") as site:
             site.open()
-            node, invoices, day = site.nodes["a"], [bill(site, 0), bill(site, 1)], time.strftime("%F")
+            invoices, day = [bill(site, 0), bill(site, 1)], time.strftime("%F")
             head = "Date,Beneficiary,Details,Amount,Currency,D/K\n"
             table = f"{head}{day},Acme GmbH,Refund {invoices[0]},238.00,EUR,D\n{day},Acme GmbH,{invoices[1]},238.00,EUR,K"
             (site.folder / "bank.csv").write_text(table)
@@ -167,14 +136,10 @@ class Statement(unittest.TestCase):
             [refusal] = import_table(site, table)["lines"]
             self.assertIn("`D/K` (D, K) may mark money out", refusal["why"])
 
-            page = BankPage(node, file=table, step="import")
-            self.assertIn("the layout old would misread this file", page.text)
-            swapped = page.press("layout", {"name": "new", "direction.debit": "K", "direction.credit": "D"})
-            self.assertIn("not saved yet", swapped.text)
-            self.assertIn("The layout is saved", page.press("layout", {"name": "new"}).text)
-            wait_for_layout(site, table, "new")
-            report = import_table(site, table)
-            self.assertEqual((list_amounts(report), report["booked"]), (["-238.00 EUR", "238.00 EUR"], 1))
+            self.assertIn("would misread this one", answer(site, table)["notes"][0])
+            self.assertEqual(list_amounts(answer(site, table, "", "--yes")), ["-238.00 EUR", "238.00 EUR"])
+            wait_for_layout(site, table, "old_2")
+            wait_until(lambda: site.ask(f"entities/invoice/{invoices[1]}")["status"] == "paid", "the invoice to be paid")
 
             # The invoice that the refund names is still open.
             ordinary = f"{head}{day},Acme GmbH,{invoices[0]},200.00,EUR,K"

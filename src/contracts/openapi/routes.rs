@@ -395,6 +395,12 @@ fn add_finance(api: &mut ApiBuilder) {
     .option("layout", "With `preview`: a layout that is not saved yet, as YAML or JSON.")
     .body_as(BYTES, describe_bytes())
     .answer::<types::StatementReport>();
+    api.post("/v1/imports", "import_table", "Import a table of any kind, unless it leaves a question open.")
+        .option("choices", "A JSON object of texts: the `choices` of the answers, the roles of columns by their letters, and `as`.")
+        .choice("preview", &["yes"], "Store nothing.")
+        .body_as(BYTES, describe_bytes())
+        .problems(&[404, 409])
+        .answer::<types::TableImport>();
     api.get(
         "/v1/mappings",
         "get_mapping",

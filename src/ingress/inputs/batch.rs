@@ -4,6 +4,8 @@
 //! The file is streamed, so it may be of any size. A row always has the same id: uploaded again from the beginning or from the middle, by
 //! anyone and after any crash, it is a duplicate.
 
+mod table;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;

@@ -96,41 +96,34 @@ impl Ingress {
     ) -> Result<Fates, String> {
         let no_headers = HeaderMap::new();
         let request = self.build_request(receiver, sender, (&no_headers, BodyFormat::json()), class);
-        // A replay must not take JSON for the format of the source's webhooks.
-        let is_converted =
-            !receiver.source.preset.format.is_json() || pieces.iter().any(|piece| piece.is_untyped);
-        // All pieces are of one file.
-        let columns = pieces.first().and_then(|piece| piece.columns.clone());
-        let headers: HeaderMap =
-            columns.map(|names| (HeaderName::from_static(COLUMNS_HEADER), names)).into_iter().collect();
-        let headers = (receiver, &headers);
-        let context = WebhookContext {
-            headers: LazyVariable::new(&headers, |(receiver, headers)| receiver.headers(headers)),
-            traceparent: None,
-            content_type: Some(if is_converted { CONVERTED } else { "application/json" }.into()),
-        };
-        let mut steps = Vec::with_capacity(pieces.len());
-        for (place, piece) in pieces.iter().enumerate() {
-            let identity = MessageIdentity {
-                id: piece.id.clone(),
-                event_type: Some(piece.event_type.clone()),
-                dedupe: piece.id.clone(),
+        let ids: Vec<&str> = pieces.iter().map(|piece| &*piece.id).collect();
+        request.store_steps(pieces.len(), request.plan_pieces(pieces), &ids).await
+    }
+
+    /// Returns the fates that the source's rules would give the pieces, and stores nothing. Their entities are not asked.
+    pub(crate) fn try_feed(
+        &self,
+        receiver: &SourceReceiver,
+        sender: FeedSender<'_>,
+        pieces: &[FeedItem],
+        class: ServiceClass,
+    ) -> Fates {
+        let no_headers = HeaderMap::new();
+        let request = self.build_request(receiver, sender, (&no_headers, BodyFormat::json()), class);
+        let mut fates = vec![(Fate::Ignored, None); pieces.len()];
+        for (place, _, step) in
+            (VerifiedRequest { stage: IntakeStage::Probing, ..request }).plan_pieces(pieces)
+        {
+            let fate = match step {
+                IngressStep::Deliver(..) => (Fate::Accepted, None),
+                IngressStep::Keep(kept) => (Fate::Quarantined, Some(kept.reason.to_string())),
+                IngressStep::Ignore => continue,
             };
-            let message = RawMessage::whole(&piece.raw, Ok(identity));
-            let mut planned = request.plan_message(&message, Some(&piece.body), &context);
-            // A stranger may have written the rows of a watched file, and they bring no files.
-            if receiver.source.watch.is_some() && sender.by.is_none() {
-                request.hold_foreign_references(&mut planned, &[]);
-            }
-            for (event_type, mut step) in planned {
-                if let IngressStep::Deliver(envelope, _) = &mut step {
-                    envelope.remember_ms = envelope.remember_ms.filter(|_| !piece.for_ever);
-                }
-                steps.push((place, event_type, step));
+            if fate.0 > fates[place].0 {
+                fates[place] = fate;
             }
         }
-        let ids: Vec<&str> = pieces.iter().map(|piece| &*piece.id).collect();
-        request.store_steps(pieces.len(), steps, &ids).await
+        fates
     }
 
     /// Returns a request for messages that did not arrive by HTTP.
@@ -160,6 +153,44 @@ impl Ingress {
 pub(crate) type PlannedStep = (usize, Arc<str>, IngressStep);
 
 impl VerifiedRequest<'_> {
+    fn plan_pieces(&self, pieces: &[FeedItem]) -> Vec<PlannedStep> {
+        let receiver = self.receiver;
+        // A replay must not take JSON for the format of the source's webhooks.
+        let is_converted =
+            !receiver.source.preset.format.is_json() || pieces.iter().any(|piece| piece.is_untyped);
+        // All pieces are of one file.
+        let columns = pieces.first().and_then(|piece| piece.columns.clone());
+        let headers: HeaderMap =
+            columns.map(|names| (HeaderName::from_static(COLUMNS_HEADER), names)).into_iter().collect();
+        let headers = (receiver, &headers);
+        let context = WebhookContext {
+            headers: LazyVariable::new(&headers, |(receiver, headers)| receiver.headers(headers)),
+            traceparent: None,
+            content_type: Some(if is_converted { CONVERTED } else { "application/json" }.into()),
+        };
+        let mut steps = Vec::with_capacity(pieces.len());
+        for (place, piece) in pieces.iter().enumerate() {
+            let identity = MessageIdentity {
+                id: piece.id.clone(),
+                event_type: Some(piece.event_type.clone()),
+                dedupe: piece.id.clone(),
+            };
+            let message = RawMessage::whole(&piece.raw, Ok(identity));
+            let mut planned = self.plan_message(&message, Some(&piece.body), &context);
+            // A stranger may have written the rows of a watched file, and they bring no files.
+            if receiver.source.watch.is_some() && self.by.is_none() {
+                self.hold_foreign_references(&mut planned, &[]);
+            }
+            for (event_type, mut step) in planned {
+                if let IngressStep::Deliver(envelope, _) = &mut step {
+                    envelope.remember_ms = envelope.remember_ms.filter(|_| !piece.for_ever);
+                }
+                steps.push((place, event_type, step));
+            }
+        }
+        steps
+    }
+
     /// Stores the steps of `count` messages; those for one entity keep their order. `ids` are the ids of messages that do not carry their own.
     ///
     /// # Errors

@@ -19,11 +19,14 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use syncline_base::deliver::{DeliverError, Priority, Reply};
-use syncline_formats::statement::{BankStatement, SettledLine, StatementFile};
+use syncline_formats::statement::{
+    AccountSummary, BankStatement, SettledLine, StatementFile, summarize_accounts,
+};
 use syncline_formats::{BodyFormat, CONVERTED, FormatError, shorten};
 use syncline_model::builtin::STATEMENT_CHAIN;
 use syncline_model::envelope::{Body, Envelope, Event};
 use syncline_model::id::EntityId;
+use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 use self::days::FileDays;
@@ -41,6 +44,12 @@ const LINES_AT_ONCE: usize = 64;
 
 /// A file of more bytes is parsed on a thread of its own, so that it does not hold up other requests.
 const INLINE_BYTES_MAX: usize = 256 << 10;
+
+/// The member of `chain.checked` with the days and sums of a file. The process does not read it.
+const SUMMARY: &str = "summary";
+
+/// The last messages of an account among which its statements are looked for. Each day with a balance has one.
+const SEARCHED_MAX: usize = 400;
 
 /// The steps for messages, each with its type.
 type TypedSteps = Vec<(Arc<str>, IngressStep)>;
@@ -158,11 +167,15 @@ impl VerifiedRequest<'_> {
             converted.take_lines(statement, lines.into_iter().map(|line| (line, None)), sink).await?;
         }
         // Last, because a later statement of the file may fill a gap.
+        let summaries = if is_preview { Vec::new() } else { summarize_accounts([file]) };
         for (chain, (statement, hash)) in progress.into_iter().filter(|_| !is_preview) {
+            let summary = summaries.iter().find(|one| one.key == statement.account_key());
+            let summary = Value::from_json(&serde_json::to_vec(&summary).unwrap_or_default(), usize::MAX);
             let data = Value::map([
                 ("account", Value::from(statement.account())),
                 ("currency", Value::from(statement.currency())),
                 ("owner", Value::from(&*self.receiver.source.owner.team)),
+                (SUMMARY, summary.unwrap_or_default()),
             ]);
             let id = format!("check:{}", hex::encode(hash.finalize()));
             self.send_own_event(&chain, id, "chain.checked", data).await?;
@@ -273,6 +286,30 @@ fn describe_line(line: &Value) -> String {
 }
 
 impl Ingress {
+    /// Returns up to `most` statements of the account whose chain has `seq` messages, each with its time, the last imported first.
+    ///
+    /// # Errors
+    /// The store does not answer.
+    #[doc(hidden)]
+    pub async fn list_statements(
+        &self,
+        chain: &EntityId,
+        seq: u64,
+        most: usize,
+    ) -> Result<Vec<(Timestamp, AccountSummary)>, DeliverError> {
+        let mut statements = Vec::new();
+        for seq in (1..=seq).rev().take(SEARCHED_MAX) {
+            let Some(message) = self.messages.read(chain, seq).await? else { continue };
+            let summary =
+                message.body.data().and_then(|data| serde_json::from_str(&data.get(SUMMARY)?.to_json()).ok());
+            statements.extend(summary.map(|summary| (message.at, summary)));
+            if statements.len() == most {
+                break;
+            }
+        }
+        Ok(statements)
+    }
+
     /// Reads a quarantined file of statements like a new one. Lines that cannot be delivered go to quarantine by themselves.
     pub(super) async fn replay_statements(
         &self,

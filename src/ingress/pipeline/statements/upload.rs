@@ -10,8 +10,8 @@ use syncline_base::outcome::BatchReport;
 use syncline_base::problem::Refusal;
 use syncline_formats::BodyFormat;
 use syncline_formats::statement::{
-    BankLayout, LineFate, ReportedLine, SettlementLayout, StatementError, StatementFile, StatementReport,
-    describe_totals,
+    AccountSummary, BankLayout, LineFate, ReportedLine, SettlementLayout, StatementError, StatementFile,
+    StatementReport, describe_totals, summarize_accounts,
 };
 use syncline_model::class::{Latency, ServiceClass};
 use syncline_model::document::{Item, Reader};
@@ -39,6 +39,15 @@ pub struct StatementUpload {
     pub content: Bytes,
 }
 
+/// What became of an upload, with the sums of its accounts.
+#[derive(Debug)]
+pub struct UploadResult {
+    /// All of its lines, and no counts of them yet.
+    pub report: StatementReport,
+    /// The sums and balances of each account.
+    pub accounts: Vec<AccountSummary>,
+}
+
 /// The lines of an upload so far.
 #[derive(Default)]
 pub(super) struct UploadedLines {
@@ -52,7 +61,7 @@ fn refuse_line(why: String) -> ReportedLine {
     ReportedLine { fate: LineFate::Refused, why, ..ReportedLine::default() }
 }
 
-/// Makes the text of a file for `banks/` the only declared layout of `format`. Returns its name.
+/// Makes the text of a file for `banks/` a declared layout of `format`. Returns its name.
 fn declare_layout(format: &mut BodyFormat, text: &str) -> Result<String, Refusal> {
     let reader = Reader::default();
     let name = reader.read("layout", text).and_then(|node| {
@@ -63,7 +72,8 @@ fn declare_layout(format: &mut BodyFormat, text: &str) -> Result<String, Refusal
             return Some(layout.name().to_owned());
         }
         let layout = BankLayout::read(&item)?;
-        format.set_banks([layout.clone()].into());
+        let others = format.list_layouts().filter(|other| other.name() != layout.name()).cloned();
+        format.set_banks([layout.clone()].into_iter().chain(others).collect());
         Some(layout.name().to_owned())
     });
     let problems = reader.problems();
@@ -249,16 +259,43 @@ impl Ingress {
         who: &Principal,
         upload: StatementUpload,
     ) -> Result<StatementReport, Refusal> {
+        Ok(self.upload_files(who, &upload, None).await?.1)
+    }
+
+    /// Like [`Ingress::import_statements`]. With `layout`, the text of a file for `banks/`, a table is read by that.
+    #[doc(hidden)]
+    pub async fn upload_statements(
+        &self,
+        who: &Principal,
+        upload: &StatementUpload,
+        layout: Option<&str>,
+    ) -> Result<UploadResult, Refusal> {
+        let (files, report) = self.upload_files(who, upload, layout).await?;
+        Ok(UploadResult { report, accounts: summarize_accounts(&files) })
+    }
+
+    async fn upload_files(
+        &self,
+        who: &Principal,
+        upload: &StatementUpload,
+        layout: Option<&str>,
+    ) -> Result<(Vec<StatementFile>, StatementReport), Refusal> {
         let receiver = self.choose_statement_source(upload.source.as_deref())?;
         self.rights.check(who, ActionKind::Send, &receiver.source.name, None).await?;
+        let (mut format, mut upload) = (receiver.source.preset.format.clone(), upload.clone());
+        if let Some(layout) = layout {
+            upload.account = Some(declare_layout(&mut format, layout)?);
+        }
         let name = sender::name(&receiver.source.name, &who.0).into();
-        let report = self.take_upload(receiver, FeedSender { name: &name, by: Some(who) }, &upload).await;
-        let report = report.map_err(|error| Refusal::Busy { what: error.to_string(), retry_after: 1 })?;
+        let read =
+            self.take_upload_as(format, receiver, FeedSender { name: &name, by: Some(who) }, &upload).await;
+        let (files, report) =
+            read.map_err(|error| Refusal::Busy { what: error.to_string(), retry_after: 1 })?;
         let stored = report.lines.iter().filter(|line| line.fate != LineFate::Refused).count();
         if stored > 0 && !upload.is_preview {
             self.rights.audit_upload(who, &receiver.source.name, stored as u64).await;
         }
-        Ok(report)
+        Ok((files, report))
     }
 
     /// Previews a file as `layout`, the text of a file for `banks/`, would read it. The first notes have the totals.
@@ -273,16 +310,9 @@ impl Ingress {
         content: Bytes,
         layout: &str,
     ) -> Result<StatementReport, Refusal> {
-        let receiver = self.choose_statement_source(source)?;
-        self.rights.check(who, ActionKind::Send, &receiver.source.name, None).await?;
-        let mut format = receiver.source.preset.format.clone();
-        let account = Some(declare_layout(&mut format, layout)?);
-        let upload = StatementUpload { source: None, account, is_preview: true, content };
-        let name = sender::name(&receiver.source.name, &who.0).into();
-        let read =
-            self.take_upload_as(format, receiver, FeedSender { name: &name, by: Some(who) }, &upload).await;
-        let (files, mut report) =
-            read.map_err(|error| Refusal::Busy { what: error.to_string(), retry_after: 1 })?;
+        let upload =
+            StatementUpload { source: source.map(str::to_owned), account: None, is_preview: true, content };
+        let (files, mut report) = self.upload_files(who, &upload, Some(layout)).await?;
         report.notes = [describe_totals(&files), report.notes].concat();
         Ok(report)
     }
