@@ -2,7 +2,7 @@
 //!
 //! `SYNCLINE` names another program to test.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Debug;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -216,10 +216,12 @@ impl Demo {
         (pages, faults)
     }
 
-    /// Presses every button *Check* of the page Set-up, and returns the systems that fail.
-    async fn check_systems(&self) -> Vec<String> {
-        let (page, mut faults) = (self.get("/setup").await.1, Vec::new());
-        for system in find_between(&page, "name=\"check\" value=\"", "\"") {
+    /// Presses every button *Check* of the systems' pages, and returns the systems that fail.
+    async fn check_systems(&self, pages: &BTreeMap<String, String>) -> Vec<String> {
+        let systems = pages.values().flat_map(|page| find_between(page, "name=\"check\" value=\"", "\""));
+        let (systems, mut faults) = (systems.collect::<BTreeSet<_>>(), Vec::new());
+        assert!(systems.contains("accounts"), "{systems:?}");
+        for system in systems {
             let ask = self.client.post(format!("{}/setup", self.home)).header("origin", &self.home);
             let said = read_text(&ask.form(&[("check", system)]).send().await.unwrap().text().await.unwrap());
             if !said.contains("It has all that Syncline checks for.") {
@@ -286,7 +288,7 @@ async fn every_page_of_the_demo_has_true_content_and_its_inbox_holds_still() {
 
     let (pages, found) = demo.crawl().await;
     faults.extend(found);
-    faults.extend(demo.check_systems().await);
+    faults.extend(demo.check_systems(&pages).await);
     let menu = find_between(&pages["/"], "<nav", "</nav>").next().unwrap();
     let unread: Vec<_> =
         find_between(menu, "href=\"", "\"").filter(|path| !pages.contains_key(*path)).collect();

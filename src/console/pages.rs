@@ -46,6 +46,7 @@ mod reconciliations;
 mod record;
 mod records;
 mod reports;
+mod row_offer;
 mod search;
 mod sign_in;
 mod sign_on;
@@ -219,10 +220,15 @@ async fn show_exception(
     let exception = format!("{id}#{number}");
     let open = entity.exceptions.iter().find(|open| open.id == exception);
     let open = open.ok_or_else(|| HttpProblem::not_found(DEALT_WITH))?;
-    let offer = mappings::render_offers(&visitor, &backend, Some(open), "").await;
+    let offer =
+        row_offer::render_offers(&*backend.operate, (&visitor.who, visitor.may_decide), Some(open), "").await;
     let facts = entity::render_facts(&visitor, &backend, &id).await;
-    let content =
-        decide::render_page(&facts, (open, &offer), visitor.may_decide, (&SubmittedValues::default(), None));
+    let content = inbox::render_exception_page(
+        (&entity, &facts),
+        (open, &offer),
+        &visitor,
+        (&SubmittedValues::default(), None),
+    );
     Ok(HtmlPage::new(&plain::to_heading(&open.summary), Some(&visitor), &content))
 }
 
@@ -254,7 +260,19 @@ async fn take_choice(
     };
     let open = open.ok_or_else(|| HttpProblem::not_found(DEALT_WITH))?;
     let facts = entity::render_facts(&visitor, &backend, &entity).await;
-    let content = decide::render_page(&facts, (open, &Html::default()), true, (&typed, problem.as_deref()));
+    let offer = row_offer::render_offers(
+        &*backend.operate,
+        (&visitor.who, visitor.may_decide),
+        Some(open),
+        typed.get(decide::BACK),
+    )
+    .await;
+    let content = inbox::render_exception_page(
+        (&shown, &facts),
+        (open, &offer),
+        &visitor,
+        (&typed, problem.as_deref()),
+    );
     Ok(HtmlPage::new(&plain::to_heading(&open.summary), Some(&visitor), &content)
         .with_status(status)
         .into_response())
@@ -322,7 +340,8 @@ async fn show_entity(
     let shown = (&overview, &timeline);
     let stopping =
         overview.entity.exceptions.iter().min_by_key(|open| (open.class != "mapping", open.class == "late"));
-    let offer = mappings::render_offers(&visitor, &backend, stopping, "").await;
+    let offer =
+        row_offer::render_offers(&*backend.operate, (&visitor.who, visitor.may_decide), stopping, "").await;
     let names = names::load_names(&backend, [overview.entity.id.clone()]).await;
     let page = entity::render_page(
         (&backend, &id),

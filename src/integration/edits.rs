@@ -29,20 +29,44 @@ pub fn write(edits: &[ConsoleEdit]) -> Files {
 
 /// Returns the files with the edits in them. A row that the files have already, or have changed since, is left as it is.
 pub fn apply(files: &Files, edits: &[ConsoleEdit]) -> Files {
-    let (mut files, mut tables) = (files.clone(), BTreeMap::new());
+    let (mut files, mut by_table) = (files.clone(), BTreeMap::<_, Vec<_>>::new());
     files.remove(EDITS);
     for edit in edits {
         if edit.key.is_empty() {
             files.entry(edit.file.clone()).or_insert_with(|| edit.text.clone());
         } else if edit.text.is_empty() || files.contains_key(&edit.file) {
-            let text = files.entry(edit.file.clone()).or_default();
-            if let Some(table) = tables.entry(&edit.file).or_insert_with(|| TableText::split(text, edit)) {
-                table.apply(edit);
-            }
+            by_table.entry(&edit.file).or_default().push(edit);
         }
     }
-    files.extend(tables.into_iter().filter_map(|(file, table)| Some((file.clone(), table?.into_text()))));
+    for (file, edits) in by_table {
+        let text = files.entry(file.clone()).or_default();
+        if let Some(mut table) = TableText::split(text, edits[0]) {
+            for edit in drop_superseded(&mut table, edits) {
+                table.apply(edit);
+            }
+            *text = table.into_text();
+        }
+    }
     files
+}
+
+/// Leaves out the edits before one whose result the file has. After an export, they could fit again, and the later one no longer.
+fn drop_superseded<'e>(table: &mut TableText, mut edits: Vec<&'e ConsoleEdit>) -> Vec<&'e ConsoleEdit> {
+    let is_change = |edit: &ConsoleEdit| !edit.text.is_empty() && !edit.cells.is_empty();
+    let mut settled = BTreeMap::<&RowCells, Vec<&ConsoleEdit>>::new();
+    edits.reverse();
+    edits.retain(|&edit| {
+        let covers = |later: &&ConsoleEdit| {
+            !is_change(later)
+                || is_change(edit) && edit.cells.keys().all(|column| later.cells.contains_key(column))
+        };
+        let later = settled.entry(&edit.key).or_default();
+        let is_kept = !later.iter().any(covers);
+        later.extend((is_kept && table.has_result(edit)).then_some(edit));
+        is_kept
+    });
+    edits.reverse();
+    edits
 }
 
 /// Returns the cells that an edit replaces; `None` if it adds something.

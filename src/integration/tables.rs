@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncline_api::{ConsoleEdit, LookupTable, RowCells, RowChange};
 use syncline_model::document::table::{CellType, Table, TypedColumn};
 use syncline_model::document::{Reader, Severity};
+use syncline_model::value::Value;
 
 use crate::edits::{self, fold_cell};
 use crate::environment::Overlay;
@@ -51,6 +52,8 @@ struct TableOutline {
     /// The connector whose name it bears.
     owner: Option<String>,
     systems: Vec<String>,
+    /// True if it has named values, of which some are accounts.
+    has_accounts: bool,
     declared: Vec<TypedColumn>,
     keys: Vec<TypedColumn>,
     values: Vec<TypedColumn>,
@@ -129,7 +132,20 @@ impl TableOutline {
             shape != TableShape::Plain && !["code", "value", "erp_sku"].contains(&&*column.name)
         });
         let systems = owner.clone().map_or_else(|| find_users(integration, name, shape), |owner| vec![owner]);
-        Self { name: name.to_owned(), file, shape, owner, systems, declared, keys: key_columns, values }
+        let is_account =
+            |row: Value| row.get("name").and_then(Value::as_text).and_then(words::find_use).is_some();
+        let has_accounts = shape == TableShape::Named && table.iter_rows().any(is_account);
+        Self {
+            name: name.to_owned(),
+            file,
+            shape,
+            owner,
+            systems,
+            has_accounts,
+            declared,
+            keys: key_columns,
+            values,
+        }
     }
 
     /// Reads its rows from `files`. The error is the first mistake, with its fix.
@@ -292,7 +308,11 @@ impl TableCatalog {
 
     /// Lists the tables with their columns, and without rows.
     pub fn list(&self) -> Vec<LookupTable> {
-        self.tables.values().map(|table| table.describe(table.find_kind(&RowCells::new()))).collect()
+        let describe = |table: &TableOutline| LookupTable {
+            title: table.to_title(),
+            ..table.describe(table.find_kind(&RowCells::new()))
+        };
+        self.tables.values().map(describe).collect()
     }
 
     /// Returns the rows that `files` have of a table.

@@ -13,7 +13,7 @@ use syncline_connector::contract::ConnectorDef;
 use syncline_connector::http::wire::WireError;
 use syncline_connector::queue::{QueueOptions, QueueReader};
 use syncline_connector::registry::SchemaRegistry;
-use syncline_connector::step_run::StepFailure;
+use syncline_connector::step_run::{StepCall, StepFailure};
 use syncline_connector::{ConnectorClients, ConnectorDeps, Error, SignInAddress, SignInError};
 use syncline_journal::OutboxStore;
 use syncline_model::class::Latency;
@@ -191,6 +191,16 @@ impl Dispatcher {
         let operation =
             site.contract.operations.get(operation).filter(|found| found.is_read).ok_or_else(unknown)?;
         direct_read::read(site, control, operation, input).await
+    }
+
+    /// Like [`Dispatcher::read`], with an operation of a draft of the integration.
+    #[doc(hidden)]
+    pub async fn read_drafted(&self, call: &StepCall) -> Result<Value, DirectReadError> {
+        let lane = self.lanes.get(&*call.connector).filter(|_| call.operation.is_read);
+        let unknown =
+            || DirectReadError::Unavailable(format!("`{}` is not a read operation", call.operation.name));
+        let (site, control) = lane.ok_or_else(unknown)?;
+        direct_read::read(site, control, &call.operation, &call.input).await
     }
 
     /// Runs a connector's checks, under the limits that its effects have.

@@ -65,12 +65,12 @@ enum ShardContent {
     #[default]
     Unknown,
     /// The store is being read. Changes since the start of that are kept.
-    Loading(Vec<RowChange>),
+    Loading(Vec<CachedRowChange>),
     Known(ShardRows),
 }
 
 #[derive(Debug)]
-enum RowChange {
+enum CachedRowChange {
     Put(ExceptionRow),
     Remove(EntityId, u64),
 }
@@ -98,8 +98,8 @@ impl ExceptionCache {
             return;
         }
         copy.totals = None;
-        let closed = closed.iter().map(|number| RowChange::Remove(entity.clone(), *number));
-        let opened = opened.iter().map(|row| RowChange::Put(self.compact_row(row.clone())));
+        let closed = closed.iter().map(|number| CachedRowChange::Remove(entity.clone(), *number));
+        let opened = opened.iter().map(|row| CachedRowChange::Put(self.compact_row(row.clone())));
         let changes = closed.chain(opened);
         match &mut copy.content {
             ShardContent::Unknown => {}
@@ -223,12 +223,12 @@ impl ShardCopy {
         let ShardContent::Loading(since) = std::mem::take(&mut self.content) else { return };
         let Some(read) = read else { return };
         let mut rows = BTreeMap::new();
-        read.into_iter().map(RowChange::Put).chain(since).for_each(|change| change.apply(&mut rows));
+        read.into_iter().map(CachedRowChange::Put).chain(since).for_each(|change| change.apply(&mut rows));
         self.content = ShardContent::Known(Arc::new(rows));
     }
 }
 
-impl RowChange {
+impl CachedRowChange {
     fn apply(self, rows: &mut BTreeMap<(EntityId, u64), ExceptionRow>) {
         match self {
             Self::Put(row) => drop(rows.insert((row.entity.clone(), row.exception.number), row)),
@@ -274,7 +274,8 @@ pub async fn collect_rows(
     missing.retain(|shard| !covered.contains(shard));
     if !missing.is_empty() {
         let mut rows = BTreeMap::new();
-        read_rows(journal, &missing, |row| RowChange::Put(board.compact_row(row)).apply(&mut rows)).await?;
+        read_rows(journal, &missing, |row| CachedRowChange::Put(board.compact_row(row)).apply(&mut rows))
+            .await?;
         parts.push(Arc::new(rows));
     }
     Ok(parts)

@@ -130,7 +130,7 @@ await play({
     assert.match(office.cli('activity', '--token', 'env:TOKEN_OF_admin').stdout, /anna.*Tax for Austria/);
     assert.equal(office.cli('config', 'edits', '--write', 'config').status, 0);
     const rows = readFileSync(join(office.folder, 'config/tables/accounts_taxes.csv'), 'utf8').replaceAll('"', '').trim().split('\n');
-    assert.deepEqual(rows.slice(1), ['DE,7,home,DE 7 %', 'FR,20,,FR 20 %', 'AT,20,,AT 20 %', 'DE,19,home,DE 19 %', 'CY,19,,CY 19 %']);
+    assert.deepEqual(rows.slice(1), ['DE,19,home,DE 19 %', 'DE,7,home,DE 7 %', 'FR,20,,FR 20 %', 'AT,20,,AT 20 %', 'CY,19,,CY 19 %']);
     const viewer = await openAs('viewer');
     await openErp(viewer);
     await see(viewer, 'AT 20 %');
@@ -158,4 +158,4 @@ await play({
     await deploy(office, () => assert.equal(office.cli('config', 'approve', id, '--token', 'env:TOKEN_OF_admin').status, 0));
     assert.deepEqual(await readTaxes(office), [...before, 'FR removed']);
   },
-}, { locales: ['en-US'], settings: ['log.level=info'] });
+}, { locales: ['en-US'] });

@@ -34,7 +34,7 @@ async fn keep(
 ) -> Result<Redirect, ErrorPage> {
     find_calls(&backend)?.keep_calls(&visitor.who, &ask).await.map_err(to_problem)?;
     Ok(Redirect::to(&ask.record.map_or_else(
-        || super::systems::system_path(&ask.connector.clone().unwrap_or_default()),
+        || super::words::system_path(&ask.connector.clone().unwrap_or_default()),
         |id| format!("{}/debug#calls", entity_path(&id)),
     )))
 }

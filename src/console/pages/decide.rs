@@ -1,18 +1,14 @@
-//! The page of one exception: what happened, and a form for each choice.
+//! The forms for the choices of an exception or a record.
 
 mod confirm;
 mod inputs;
 mod submitted;
 
 use maud::{Html, html};
-use syncline_api::{DecisionChoice, DecisionForm, ExceptionInfo};
+use syncline_api::{DecisionChoice, DecisionForm};
 
 use super::approvals;
-use super::exceptions::{possible_actions, render_actions};
-use super::locale::localize;
-use super::names::render_name;
-use super::plain::render_plain;
-use super::words::{class_title, encode, entity_path, render_entity_link as entity_link, render_minute};
+use super::words::{encode, entity_path};
 pub(super) use confirm::{NextStep, render_confirm_form, render_result, review};
 pub(super) use submitted::{CONFIRMED, SubmittedValues, to_json};
 
@@ -37,42 +33,6 @@ pub(super) fn path(id: &str) -> String {
     }
     let (entity, number) = id.rsplit_once('#').unwrap_or((id, ""));
     entity_path(entity).replacen("/entities/", "/exceptions/", 1) + "/" + &encode(number)
-}
-
-/// Renders the page. `facts` are the values of the record, and `typed` is the person's earlier input, if it was refused with `problem`.
-pub(super) fn render_page(
-    facts: &Html,
-    (exception, offer): (&ExceptionInfo, &Html),
-    may_decide: bool,
-    (typed, problem): (&SubmittedValues, Option<&str>),
-) -> Html {
-    html! {
-        nav.crumbs aria-label="Breadcrumb" { a href="/exceptions" { "Inbox" } span { "/" } (class_title(&exception.class)) }
-        h1 { (render_plain(&exception.summary)) }
-        p.facts {
-            span { (entity_link(&exception.entity)) }
-            @if let Some(first) = exception.first_opened_at.as_ref().or(exception.opened_at.as_ref()) {
-                span { "since " (render_minute(first)) }
-            }
-            @if !exception.owner.is_empty() { span { "owner " strong { (exception.owner) } } }
-        }
-        @if let Some(problem) = problem { p.said role="alert" { (localize(&problem.replace('`', ""))) } }
-        div.split {
-            div {
-                (offer)
-                @match &exception.form {
-                    Some(form) if may_decide && !form.choices.is_empty() => (render_decision(&exception.id, form, typed, DECIDE)),
-                    _ if !may_decide => p.quiet { "You can view this but not decide. Ask an operator." },
-                    _ => {}
-                }
-                @if let Some(why) = exception.forbidden.get("decide").filter(|_| may_decide) {
-                    p.quiet { "You cannot decide this: " (why) }
-                }
-                @if may_decide { (render_actions(exception, &possible_actions(exception), "")) }
-            }
-            section.card.facts-of { h2.first { (render_name(&exception.entity)) } (facts) }
-        }
-    }
 }
 
 /// Renders the choices for the exception or record `id`. Each has a form with one button, so that Enter cannot take another. `path` takes the

@@ -28,6 +28,7 @@ mod messages;
 mod panel;
 
 pub(super) use many::retry_each_on_newest;
+pub(super) use panel::render_page as render_exception_page;
 
 /// Exceptions shown of each cause, and of a single one.
 const OF_EACH: usize = 6;
@@ -113,7 +114,13 @@ async fn show_inbox(
     };
     let exception =
         opened.iter().flat_map(|entity| &entity.exceptions).find(|one| Some(&one.id) == open.as_ref());
-    let offer = super::mappings::render_offers(&visitor, &backend, exception, &address).await;
+    let offer = super::row_offer::render_offers(
+        &*backend.operate,
+        (&visitor.who, visitor.may_decide),
+        exception,
+        &address,
+    )
+    .await;
     let content = html! {
         link rel="stylesheet" href="/inbox.css";
         script src="/inbox.js" defer {}

@@ -62,6 +62,7 @@ const PARENTS: &[(&str, &str)] = &[
     ("/import", "/statements"),
     ("/processes", "/reports"),
     ("/reconciliations", "/reports"),
+    ("/setup", "/systems"),
     ("/slo", "/reports"),
 ];
 
@@ -183,7 +184,7 @@ fn render_stopped(connector: &ConnectorInfo) -> Html {
                 }
                 @if let Some(count @ 1..) = connector.waiting { " · " (format_count(count, "request")) " queued" }
             }
-            a href=(super::systems::system_path(&connector.name)) { "View" }
+            a href=(super::words::system_path(&connector.name)) { "View" }
         }
     }
 }

@@ -17,13 +17,13 @@ use syncline_api::{
 };
 use syncline_base::problem::HttpProblem;
 
-use self::draft::{Draft, SentRows};
+use self::draft::{RowDraft, SentRows};
 use super::icons::icon;
 use super::layout::{ErrorPage, HtmlPage};
 use super::mappings::repeat_until_checked;
-use super::systems::{self, render_health, system_path};
+use super::systems::{self, render_health};
 use super::visitor::{Decider, Visitor};
-use super::words::{encode, render_minute};
+use super::words::{encode, render_minute, system_path};
 use crate::extractors::QueryParams;
 use crate::operations::to_problem;
 use crate::{Backend, ConsoleState};
@@ -42,12 +42,12 @@ pub(super) fn routes() -> Router<ConsoleState> {
 struct PageContent {
     query: TableQuery,
     tables: SystemTables,
-    draft: Draft,
+    draft: RowDraft,
     trial: Option<Result<TableTrial, String>>,
     /// What has just happened.
     news: Html,
     shows_all_history: bool,
-    checks: checks::CheckResult,
+    checks: checks::SetupResult,
 }
 
 /// Turns a refusal into a sentence.
@@ -118,7 +118,7 @@ async fn read_drafted(
     tables: &dyn OperateTables,
     sent: &SentRows,
     query: &mut TableQuery,
-) -> Result<(SystemTables, Draft, Vec<String>), Refusal> {
+) -> Result<(SystemTables, RowDraft, Vec<String>), Refusal> {
     let (mut draft, mut problems) = (sent.known.clone(), Vec::new());
     draft.merge(&sent.fresh);
     query.draft = draft.list_changes(tables).await?;
@@ -138,7 +138,7 @@ async fn read_drafted(
     match tables.read_tables(query).await {
         Err(Refusal::Malformed(_)) => {
             query.draft.clear();
-            Ok((tables.read_tables(query).await?, Draft::default(), vec![first]))
+            Ok((tables.read_tables(query).await?, RowDraft::default(), vec![first]))
         }
         read => Ok((read?, draft, problems)),
     }
@@ -217,7 +217,7 @@ async fn render_page(
             span.tile.large { (icon(picture)) }
             div {
                 h1 { (connector.title) } (render_health(system))
-                p { (purpose) @if let Some(at) = &all.read_at { " Its lists were read on " (render_minute(at)) "." } }
+                p { (purpose) @if let Some(at) = &all.read_at { " Lists read: " (render_minute(at)) "." } }
             }
             div.buttons {
                 @if visitor.may_decide && has_lists { button form=(FORM) name="do" value="read" { (icon("again")) "Read its lists again" } }

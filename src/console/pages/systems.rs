@@ -20,7 +20,7 @@ use super::icons::icon;
 use super::layout::{ErrorPage, HtmlPage};
 use super::records::group_digits;
 use super::visitor::{Decider, Visitor};
-use super::words::{encode, render_minute};
+use super::words::{render_minute, system_path};
 use crate::Backend;
 use crate::extractors::QueryParams;
 use crate::operations::{check_reason, to_problem};
@@ -106,10 +106,6 @@ pub(super) struct SystemRights {
     connect: bool,
     /// To have its successful calls kept.
     pub(super) keep: bool,
-}
-
-pub(super) fn system_path(connector: &str) -> String {
-    format!("/systems/{}", encode(connector))
 }
 
 /// Returns true for the program's own connectors, which are no systems to finance.

@@ -100,6 +100,11 @@ pub(super) fn entity_path(id: &str) -> String {
     format!("/entities/{}/{}", encode(kind), encode(key))
 }
 
+/// Returns the path of a system's page.
+pub(super) fn system_path(connector: &str) -> String {
+    format!("/systems/{}", encode(connector))
+}
+
 pub(super) fn encode(text: &str) -> String {
     utf8_percent_encode(text, PLAIN).to_string()
 }

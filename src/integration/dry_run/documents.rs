@@ -20,6 +20,9 @@ use crate::packages::AdviceSubject;
 /// The number of recent documents that are read of a source.
 pub const DOCUMENTS_MAX: usize = 100;
 
+/// A trial looks no further back once it has this many.
+const FEW: usize = 5;
+
 /// The search for them ends after this many, and after this many pages.
 const SCANNED_MAX: usize = 2_000;
 const PAGES_MAX: i64 = 200;
@@ -98,6 +101,21 @@ impl<L: Fn(&str) -> Option<String>> DryRun<'_, L> {
             is_cut: pass.is_cut,
             unread: is_mapped.then(|| used.list_unread(&pass.log)),
         })
+    }
+
+    /// Returns some recent documents of a source with few requests, for a person who waits.
+    pub(super) async fn read_few(&mut self, source: &SourceDef) -> Result<Vec<PolledItem>, String> {
+        let (Some(poll), mut items) = (&source.poll, Vec::new()) else { return Ok(Vec::new()) };
+        for age in [AGE_MIN, Duration::from_hours(24), Duration::from_hours(24 * 30)] {
+            if items.len() < FEW {
+                items = self
+                    .read_pages(source, poll, move_start(&poll.start, self.now.minus(age)), true)
+                    .await?
+                    .items;
+            }
+        }
+        items.drain(..items.len().saturating_sub(DOCUMENTS_MAX));
+        Ok(items)
     }
 
     /// Returns the messages of a document, and the reason if it would wait in quarantine.

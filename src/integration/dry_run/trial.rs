@@ -118,11 +118,7 @@ impl<'a> DraftTrial<'a> {
     /// # Errors
     /// The reason why a system could not be asked.
     pub fn try_order(&mut self, script: &OrderScript) -> Result<TrialEnd, String> {
-        let before = self.before.run_script(script);
-        std::mem::swap(&mut self.before.known, &mut self.after.known);
-        let after = self.after.run_script(script);
-        std::mem::swap(&mut self.before.known, &mut self.after.known);
-        Ok(compare(&before?, &after?))
+        Ok(compare(&self.before.run_script(script)?, &self.after.run_script(script)?))
     }
 
     /// Returns the sources that read orders through a shop's connector. A shop's tables apply there, before an order is stored.
@@ -172,7 +168,7 @@ impl DryRun<'_> {
 
     fn map_recent(&mut self, source: &str) -> Result<BTreeMap<String, RunEnd>, String> {
         let Some(source) = self.integration.sources.get(source) else { return Ok(BTreeMap::new()) };
-        let items = finish(self.read_recent(source))?.items;
+        let items = finish(self.read_few(source))?;
         let map = |item| {
             let (messages, refusal) = self.map_item(source, item);
             let sent = messages.iter().filter_map(|message| message.body.data().map(Value::to_json));

@@ -6,7 +6,7 @@ use syncline_api::{ConsoleEdit, RowCells};
 use syncline_formats::TableStart;
 use syncline_formats::rows::{RowFormat, RowSplitter, simplify_name};
 
-use super::{fold_cell, read_former};
+use super::{fold_cell, is_removal, read_former};
 
 /// The columns of a key whose cells have several spellings.
 const SPELT_FREELY: [&str; 3] = ["country", "rate", "supply"];
@@ -91,6 +91,18 @@ impl TableText {
             .copied()
             .filter(|place| !self.rows[*place].is_removed)
             .collect()
+    }
+
+    /// Returns true if the row of an edit is as the edit would leave it.
+    pub(super) fn has_result(&mut self, edit: &ConsoleEdit) -> bool {
+        let Some(row) = self.find_alike(&edit.key).first().map(|place| &self.rows[*place]) else {
+            return is_removal(edit);
+        };
+        let filled = edit.key.values().chain(edit.cells.values()).filter(|cell| !cell.is_empty()).count();
+        !is_removal(edit)
+            && edit.cells.iter().all(|(column, cell)| get_cell(&self.names, row, column) == cell)
+            && (!edit.text.is_empty()
+                || row.cells.iter().filter(|cell| !cell.trim().is_empty()).count() == filled)
     }
 
     /// Makes an edit, unless the table has its row already, or no longer has the cells that it replaces.

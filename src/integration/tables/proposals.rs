@@ -75,7 +75,7 @@ fn propose_tax(
         list_named(&one.label).is_empty() && others().all(|(_, cells)| get(cells, "code") != one.value)
     });
     // Where countries share a rate, a tax that names none is the company's own, and would book a foreign tax as if it were at home.
-    take_only(free, "The only tax of this rate that is not meant for other sales.")
+    take_only(free, "The only tax of this rate for ordinary sales.")
         .filter(|_| supply == "home" || others().next().is_none())
 }
 

@@ -17,7 +17,7 @@ operations:
 ";
 
 /// The tables of an ERP, with the edits that were saved.
-struct Books {
+struct EditedTables {
     catalog: TableCatalog,
     files: Files,
     saved: Vec<ConsoleEdit>,
@@ -43,7 +43,7 @@ fn find_row<'a>(all: &'a SystemTables, label: &str) -> &'a LookupRow {
     all.tables.iter().flat_map(|table| &table.rows).find(|row| row.label == label).expect(label)
 }
 
-impl Books {
+impl EditedTables {
     fn new() -> Self {
         let files = [
             ("connectors/erp.yaml", CONNECTOR),
@@ -100,7 +100,7 @@ impl Books {
 
 #[test]
 fn rows_are_changed_added_and_removed_and_other_lines_keep_their_bytes() {
-    let mut books = Books::new();
+    let mut books = EditedTables::new();
     books.save(&[tax("DE", "19", "home", "USt 19 %"), tax("cy", "19,0", "", "CY; \"19\"")]).unwrap();
     let expected = "Country;Rate;Supply;Code\r\n\"de\";\"19,0 %\";\"home\";\"USt 19 %\"\r\n\r\nDE;7;home;USt 7 %\r\n\"CY\";\"19\";;\"CY; \"\"19\"\"\"\r\n";
     assert_eq!(books.to_edited()["tables/erp_taxes.csv"], expected);
@@ -110,7 +110,7 @@ fn rows_are_changed_added_and_removed_and_other_lines_keep_their_bytes() {
 
 #[test]
 fn edits_change_nothing_in_files_that_they_were_exported_to_or_that_have_changed_the_row_since() {
-    let mut books = Books::new();
+    let mut books = EditedTables::new();
     for code in ["A", "B"] {
         books
             .save(&[tax("DE", "19", "home", code), change("skus", &[("sku", "LAMP"), ("erp_sku", code)])])
@@ -120,11 +120,16 @@ fn edits_change_nothing_in_files_that_they_were_exported_to_or_that_have_changed
     assert_eq!(books.to_edited(), books.files);
     books.files.insert("tables/erp_taxes.csv".to_owned(), TAXES.replace("VAT 19%", "From git"));
     assert_eq!(books.to_edited(), books.files);
+    // The first edit fits the exported file again.
+    books.save(&[tax("DE", "19", "home", "VAT 19%")]).unwrap();
+    books.files = books.to_edited();
+    assert!(books.files["tables/erp_taxes.csv"].contains("VAT 19%"));
+    assert_eq!(books.to_edited(), books.files);
 }
 
 #[test]
 fn an_undo_restores_the_rows_that_nobody_has_changed_since() {
-    let mut books = Books::new();
+    let mut books = EditedTables::new();
     let removal = RowChange { is_removed: true, ..change("units", &[("partner", "acme"), ("code", "ST")]) };
     let first = books
         .save(&[tax("DE", "19", "home", "A"), tax("CY", "19", "", "B"), tax("DE", "7", "home", "C"), removal])
@@ -157,14 +162,14 @@ fn what_a_table_cannot_hold_is_refused_without_a_file_name() {
         (vec![change("skus", &[("sku", "LAMP"), ("colour", "red")])], "has no column “colour”"),
         (vec![change("../rights/all", &[])], "there is no table"),
     ] {
-        let said = Books::new().save(&changes).expect_err(words);
+        let said = EditedTables::new().save(&changes).expect_err(words);
         assert!(said.contains(words) && !said.contains(".csv"), "{said}");
     }
 }
 
 #[test]
 fn many_rows_are_saved_at_once() {
-    let mut books = Books::new();
+    let mut books = EditedTables::new();
     let row =
         |number: usize| change("skus", &[("sku", &format!("S{number}")), ("erp_sku", &format!("E{number}"))]);
     books.save(&(0..CHANGES_MAX).map(row).collect::<Vec<_>>()).unwrap();
@@ -185,7 +190,7 @@ fn missing_and_gone_rows_are_marked_with_a_proposal_and_the_records_that_wait() 
     let lamp =
         "ERP has no active product with the code LAMP, and tables/skus.csv has no row for the SKU LAMP";
     let begun = change("erp_taxes", &[("country", "RO"), ("rate", "19")]);
-    let shown = Books::new()
+    let shown = EditedTables::new()
         .show(vec![begun], &[cyprus, cyprus, renamed, lamp, "tables/erp.csv has no write_off_account"]);
     for (label, state, waiting, proposed) in [
         ("Germany, 19 %", RowState::Gone, 1, Some("USt 19 %")),
@@ -206,12 +211,12 @@ fn missing_and_gone_rows_are_marked_with_a_proposal_and_the_records_that_wait() 
         );
     }
     let titles: Vec<_> = shown.tables.iter().map(|table| &*table.title).collect();
-    assert_eq!(titles, ["Taxes", "Accounts", "Payment methods", "Products", "Settings", "Units"]);
+    assert_eq!(titles, ["Taxes", "Accounts", "Payment methods", "Products", "Units", "Settings"]);
 }
 
 #[test]
 fn only_the_exceptions_that_name_a_row_or_its_former_value_are_answered() {
-    let mut books = Books::new();
+    let mut books = EditedTables::new();
     let fees = change("erp", &[("name", "fees_account"), ("value", "6855")]);
     let company = change("erp", &[("name", "company"), ("value", "2")]);
     books

@@ -138,7 +138,7 @@ impl TableCatalog {
                 begun.iter().filter(|(name, _)| **name == table.name).map(|(_, key)| key.clone()).collect();
             tables.extend(table.to_parts(table.list_rows(files, (&draft, begun), waiting)?));
         }
-        tables.sort_by_key(|table| (table.kind, table.name.len()));
+        tables.sort_by_key(|table| (table.kind == LookupKind::Settings, table.kind, table.name.len()));
         let history = self.list_history(&query.system, files, saved);
         Ok(SystemTables { tables, draft: self.describe_edits(&draft), history, ..SystemTables::default() })
     }

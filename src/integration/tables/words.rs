@@ -154,6 +154,7 @@ impl TableOutline {
             self.owner.as_ref().map_or(&*self.name, |owner| stem[owner.len()..].trim_start_matches('_'));
         match (self.shape, rest) {
             (TableShape::Products, "skus") => "Products".to_owned(),
+            (TableShape::Named, "") if self.has_accounts => "Accounts and settings".to_owned(),
             (TableShape::Named, "") => "Settings".to_owned(),
             (TableShape::Named, _) => format!("Settings for {}", rest.replace('_', " ")),
             (_, "") => to_words(stem),
@@ -166,6 +167,7 @@ impl TableOutline {
         let title = match kind {
             LookupKind::Accounts => "Accounts".to_owned(),
             LookupKind::Payments => "Payment methods".to_owned(),
+            LookupKind::Settings if self.has_accounts => "Settings".to_owned(),
             _ => self.to_title(),
         };
         let [keys, values] = [&self.keys, &self.values].map(|all| all.iter().map(describe_column).collect());

@@ -134,7 +134,7 @@ impl OperationsService {
         end: Instant,
     ) -> Result<Result<Value, String>, String> {
         loop {
-            match runtime.block_on(self.dispatcher.read(&call.connector, &call.operation.name, &call.input)) {
+            match runtime.block_on(self.dispatcher.read_drafted(call)) {
                 Ok(result) => return Ok(Ok(result)),
                 Err(DirectReadError::Refused(_, why)) => return Ok(Err(why)),
                 Err(DirectReadError::NoTurn(_))

@@ -16,9 +16,9 @@ use crate::operations::to_problem;
 use crate::pages::decide::{self, ASK, BACK, REASON, SET, SubmittedValues};
 use crate::pages::exceptions::needs_confirmation;
 use crate::pages::layout::{ErrorPage, HtmlPage};
-use crate::pages::mappings::render_offers;
 use crate::pages::names::{guess_name, render_name};
 use crate::pages::plain::render_plain;
+use crate::pages::row_offer::render_offers;
 use crate::pages::visitor::{Decider, Visitor};
 pub(in crate::pages) use decision::retry_each_on_newest;
 pub(super) use decision::{decide, retry_each};
@@ -55,7 +55,8 @@ pub(super) async fn show(
     let typed = SubmittedValues::new(vec![(BACK.to_owned(), super::to_address(&query))]);
     let members = load_members(&backend, &visitor, ids).await?;
     let first = members.first().map(|member| &member.exception).filter(|_| query.cause.is_some());
-    let offer = render_offers(&visitor, &backend, first, typed.get(BACK)).await;
+    let offer =
+        render_offers(&*backend.operate, (&visitor.who, visitor.may_decide), first, typed.get(BACK)).await;
     Ok(render_with(&visitor, &members, &typed, &offer))
 }
 

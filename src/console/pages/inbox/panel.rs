@@ -1,4 +1,4 @@
-//! The panel beside the list: one exception with its form, its triage, and how far its record has come.
+//! One exception with its form, its triage, and how far its record has come: in the panel beside the list, or as a page.
 
 use maud::{Html, html};
 use syncline_api::{EntityInfo, ExceptionInfo};
@@ -8,10 +8,13 @@ use super::list::{render_marks, render_triage_fields};
 use crate::pages::approvals;
 use crate::pages::decide::{self, BACK, SubmittedValues};
 use crate::pages::exceptions::{possible_actions, render_actions};
+use crate::pages::locale::localize;
 use crate::pages::plain::render_plain;
 use crate::pages::titles::name_system;
 use crate::pages::visitor::Visitor;
-use crate::pages::words::{class_help, encode, render_entity_link as entity_link, render_minute, to_words};
+use crate::pages::words::{
+    class_help, class_title, encode, render_entity_link as entity_link, render_minute, to_words,
+};
 
 /// Renders the panel of the exception `id`. `facts` are the values of its record, `offer` is that of a newer version, and `address` the filter of the page.
 pub(super) fn render_panel(
@@ -21,13 +24,35 @@ pub(super) fn render_panel(
     address: &str,
 ) -> Html {
     let open = entity.exceptions.iter().find(|exception| exception.id == id);
+    let typed = SubmittedValues::new(vec![(BACK.to_owned(), address.to_owned())]);
     html! {
         aside.card.detail id="open" tabindex="-1" aria-label="Selected exception" {
             p.close { a href=(format!("/exceptions?{address}#{}", encode(id))) { "Close" } }
             @match open {
-                Some(exception) => (render_content((entity, facts), (exception, offer), visitor, address)),
+                Some(exception) => {
+                    h2 { (render_plain(&exception.summary)) }
+                    (render_content((entity, facts), (exception, offer), visitor, &typed))
+                }
                 None => p { (entity_link(&entity.id)) " is no longer in the inbox: this has been dealt with." },
             }
+        }
+    }
+}
+
+/// Renders the same as a page. `typed` is the person's earlier input, if it was refused with `problem`.
+pub(in crate::pages) fn render_page(
+    record: (&EntityInfo, &Html),
+    (exception, offer): (&ExceptionInfo, &Html),
+    visitor: &Visitor,
+    (typed, problem): (&SubmittedValues, Option<&str>),
+) -> Html {
+    html! {
+        link rel="stylesheet" href="/inbox.css";
+        div.narrow {
+            nav.crumbs aria-label="Breadcrumb" { a href="/exceptions" { "Inbox" } span { "/" } (class_title(&exception.class)) }
+            h1 { (render_plain(&exception.summary)) }
+            @if let Some(problem) = problem { p.said role="alert" { (localize(&problem.replace('`', ""))) } }
+            div.card.detail { h2.unseen { "Decision" } (render_content(record, (exception, offer), visitor, typed)) }
         }
     }
 }
@@ -36,13 +61,14 @@ fn render_content(
     (entity, facts): (&EntityInfo, &Html),
     (exception, offer): (&ExceptionInfo, &Html),
     visitor: &Visitor,
-    address: &str,
+    typed: &SubmittedValues,
 ) -> Html {
-    let typed = SubmittedValues::new(vec![(BACK.to_owned(), address.to_owned())]);
-    let triage = exception.triage.clone().unwrap_or_default();
+    let (triage, address) = (exception.triage.clone().unwrap_or_default(), typed.get(BACK));
     html! {
-        h2 { (render_plain(&exception.summary)) }
-        p.quiet { (entity_link(&entity.id)) " · " (to_words(&entity.status)) @if !exception.owner.is_empty() { " · " (exception.owner) } }
+        p.quiet {
+            (entity_link(&entity.id)) " · " (to_words(&entity.status)) @if !exception.owner.is_empty() { " · " (exception.owner) }
+            @if let Some(first) = exception.first_opened_at.as_ref().or(exception.opened_at.as_ref()) { " · since " (render_minute(first)) }
+        }
         p { (class_help(&exception.class)) }
         @if let Some(why) = exception.forbidden.get("decide").filter(|_| visitor.may_decide) {
             p.quiet { "You cannot decide this: " (why) }
@@ -50,9 +76,9 @@ fn render_content(
         @if let Some(path) = approvals::path(&exception.id) { p { a.button href=(path) { "Approve or reject" } } }
         (offer)
         @if visitor.may_decide {
-            @if let Some(form) = exception.form.as_ref().filter(|form| !form.choices.is_empty()) { (decide::render_decision(&exception.id, form, &typed, decide::DECIDE)) }
+            @if let Some(form) = exception.form.as_ref().filter(|form| !form.choices.is_empty()) { (decide::render_decision(&exception.id, form, typed, decide::DECIDE)) }
             (render_actions(exception, &possible_actions(exception), address))
-        }
+        } @else { p.quiet { "You can view this but not decide. Ask an operator." } }
         section.facts-of { (facts) }
         section {
             h3 { "Who and when" }
@@ -72,7 +98,6 @@ fn render_content(
             }
         }
         (render_progress(entity))
-        p { a href=(decide::path(&exception.id)) { "Open as a page" } }
     }
 }
 

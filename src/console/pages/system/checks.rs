@@ -31,7 +31,7 @@ pub(super) struct SetupForm {
 
 /// The form that was sent, with its result.
 #[derive(Default)]
-pub(super) struct CheckResult {
+pub(super) struct SetupResult {
     sent: SetupForm,
     result: Html,
 }
@@ -69,7 +69,7 @@ pub(super) async fn submit(
     };
     let content =
         PageContent::load(&backend, TableQuery { system: name.clone(), ..TableQuery::default() }).await;
-    render_page(&visitor, &backend, &system, &PageContent { checks: CheckResult { sent, result }, ..content })
+    render_page(&visitor, &backend, &system, &PageContent { checks: SetupResult { sent, result }, ..content })
         .await
 }
 
@@ -124,9 +124,9 @@ pub(super) fn render_cards(
     visitor: &Visitor,
     backend: &Backend,
     (system, rights): (&SystemStatus, SystemRights),
-    done: &CheckResult,
+    done: &SetupResult,
 ) -> Html {
-    let (connector, CheckResult { sent, result }) = (&system.connector, done);
+    let (connector, SetupResult { sent, result }) = (&system.connector, done);
     let finance = backend.operate.finance().filter(|_| visitor.may_decide);
     let is_own = |all: Vec<(String, String)>| all.iter().any(|(name, _)| *name == connector.name);
     html! {

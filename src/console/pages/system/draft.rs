@@ -25,7 +25,7 @@ enum RowWish {
 }
 
 #[derive(Debug, Clone, Default)]
-pub(super) struct Draft {
+pub(super) struct RowDraft {
     rows: BTreeMap<RowId, RowWish>,
     /// The time of a large saving that is to be taken back.
     undone: Option<String>,
@@ -51,7 +51,7 @@ async fn plan_undo(tables: &dyn OperateTables, at: &str) -> Result<BTreeMap<RowI
     Ok(tables.plan_undo(at).await?.into_iter().map(to_row).collect())
 }
 
-impl Draft {
+impl RowDraft {
     fn set(&mut self, id: RowId, wish: RowWish) {
         match (self.rows.get_mut(&id), wish) {
             (Some(RowWish::Set(known)), RowWish::Set(more)) => known.extend(more),
@@ -143,9 +143,9 @@ fn to_ending(typed: &str) -> String {
 #[derive(Debug, Default)]
 pub(super) struct SentRows {
     /// The draft that the page has shown.
-    pub(super) known: Draft,
+    pub(super) known: RowDraft,
     /// What was changed in that page.
-    pub(super) fresh: Draft,
+    pub(super) fresh: RowDraft,
     /// True if that would be saved without having been tried.
     pub(super) has_news: bool,
     pub(super) verb: String,

@@ -120,7 +120,7 @@ fn render_result(trial: &TableTrial, path: &str) -> Html {
         }
         div.buttons {
             button.first.grows form=(FORM) name="do" value="save" {
-                @if !stopping.is_empty() { "Save anyway" } @else if trial.waiting > 0 { "Save and go on" } @else { "Save" }
+                @if !stopping.is_empty() { "Save anyway" } @else if trial.orders.is_empty() && trial.trouble.is_some() { "Save without a trial" } @else if trial.waiting > 0 { "Save and go on" } @else { "Save" }
             }
             a.button href=(path) { "Discard" }
         }

@@ -27,7 +27,12 @@ operations:
           order: "[['code', 'ASC']]"
           fields: "'code name'"
         result: "offer_setting(input.text, steps.lack, result.rows.map(row, {'value': row.code, 'label': row.code + ' ' + row.name}))"
-    result: {offer: "coalesce(steps.taxes, steps.products, steps.accounts, null)"}
+      journals:
+        when: "steps.lack == 'journal'"
+        call: find
+        with: {model: "'account.journal'", domain: "[['code', '!=', null]]", order: "[['code', 'ASC']]", fields: "'code name'"}
+        result: "offer_setting(input.text, steps.lack, result.rows.map(row, {'value': row.code, 'label': row.code + ' ' + row.name}))"
+    result: {offer: "coalesce(steps.taxes, steps.products, steps.accounts, steps.journals, null)"}
 
   list_receivables:
     steps:
