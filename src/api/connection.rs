@@ -54,7 +54,9 @@ pub struct SystemConnection {
     pub is_locked: bool,
     /// The state of a person's sign-in, if the system needs one.
     pub sign_in: Option<SignInStatus>,
-    /// The last test on this node.
+    /// The time at which its keys passed the test before they were saved.
+    pub accepted_at: Option<String>,
+    /// The last test on this node since it started.
     pub test: Option<ConnectionTest>,
 }
 

@@ -53,8 +53,8 @@ fn list_offers() -> Vec<SystemOffer> {
     let offers = systems.filter_map(|one| {
         let proof = match &*one.proof {
             "real" => "Tested with the real system",
-            "description" => "Checked against its API description",
-            _ => "Written from its documentation",
+            "description" => "Checked against its API",
+            _ => "From its documentation",
         };
         Some(SystemOffer {
             kind: find_kind(&find_package(&one.system)?)?,

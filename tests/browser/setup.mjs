@@ -65,8 +65,29 @@ const steps = {
     await reach('Check taxes and accounts');
     for (const rate of [19, 7]) assert.equal(await page.getByLabel(`Germany, ${rate}`).inputValue(), `USt ${rate} %`);
     await inspect('start-taxes');
+
+    // Without the proposal for books, the order that has one would wait.
+    await page.getByLabel('Germany, 7').selectOption('VAT 7%');
+    await press('Save and continue');
+    await see(page, '1 would wait for a person');
+    await inspect('start-stops');
+    await follow('Check taxes and accounts again');
+    await press('Save and continue');
+    await see(page, 'none stops');
+
+    await see(page, 'how the money arrives for wallet');
+    await follow('Vendure');
+    await press('Add a row', findCard('Payment methods'));
+    await page.getByLabel('Code', { exact: true }).fill('wallet');
+    await press('Add');
+    await page.getByRole('combobox', { name: /wallet/i }).selectOption('shop');
+    await press('Try the changes');
+    await press(/^Save/);
+    await see(page, 'It holds within');
+    await follow('Continue the set-up');
     await press('Save and continue');
     await reach('See what would be booked');
+    assert.doesNotMatch(await page.getByRole('main').innerText(), /Left to set up/);
     await inspect('start-orders');
     for (const order of given.orders) assert.match(await page.getByRole('row', { name: order }).innerText(), /Book it/);
     await see(page, 'none stops');
@@ -89,13 +110,21 @@ const steps = {
     await see(page.getByRole('main'), /^Paid$/);
   },
 
+  async mapProduct() {
+    await navigate(page, 'Inbox');
+    await page.getByRole('main').getByRole('link', { name: given.order }).first().click();
+    await page.getByLabel('Choose a product').selectOption(given.product);
+    await press('Save and go on');
+    await see(page, 'All records that wait for this go on');
+  },
+
   async moveErp() {
     await navigate(page, 'Systems');
     await follow('Tryton');
     const card = findCard('Connection');
     await fill(card, { Address: given.address });
     await press('Test and save', card);
-    await see(page, 'A new address needs these again: Key, Password.');
+    await see(page, 'A new address needs these again: Password, Key.');
     await fill(card, { Key: given.TRYTON_KEY, Password: given.TRYTON_PASSWORD });
     await press('Test and save', card);
     await see(card, 'Connected, tested');

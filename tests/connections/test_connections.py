@@ -7,6 +7,7 @@ import base64
 import contextlib
 import http.cookiejar
 import json
+import re
 import secrets
 import sys
 import tempfile
@@ -35,6 +36,14 @@ operations:
 checks:
   reachable: {call: ping}
 """
+SIGN_IN = """auth:
+  scheme: oauth2_authorization_code
+  authorize_url: /authorize
+  token_url: /token
+  client_id: {ref: "env:ERP_CLIENT_ID"}
+  client_secret: {ref: "env:ERP_KEY"}
+  redirect_url: {ref: "env:SYNCLINE_CONNECT_URL"}
+  sealing_key: {ref: "env:SYNCLINE_SEALING_KEY"}"""
 POLICY = {
     "rights/policy.yaml": "deployments:\n  - {name: two people, second_person: true}\n",
     "people/people.yaml": "people: {admin: [], second: []}\n",
@@ -61,8 +70,15 @@ class Erp(ThreadingHTTPServer):
 class ErpHandler(BaseHTTPRequestHandler):
     def do_GET(self):
         self.server.keys.append(key := self.headers["authorization"].removeprefix("Bearer "))
-        body = json.dumps({} if key in (OLD, NEW) else {"error": f"unknown key {key}"}).encode()
-        self.send_response_only(200 if key in (OLD, NEW) else 400)
+        self.answer(*((200, {}) if key in (OLD, NEW) else (400, {"error": f"unknown key {key}"})))
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["content-length"]))
+        self.answer(200, {"access_token": NEW, "token_type": "Bearer", "expires_in": 3600, "refresh_token": "again"})
+
+    def answer(self, status, content):
+        body = json.dumps(content).encode()
+        self.send_response_only(status)
         self.send_header("content-type", "application/json")
         self.send_header("content-length", str(len(body)))
         self.end_headers()
@@ -77,22 +93,23 @@ class ResendingHandler(urllib.request.HTTPRedirectHandler):
 class Browser:
     def __init__(self, node, person=None):
         cookies = urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar())
-        self.node, self.opener = node, urllib.request.build_opener(urllib.request.ProxyHandler({}), cookies, ResendingHandler)
+        self.node, self.opener = (node, urllib.request.build_opener(urllib.request.ProxyHandler({}), cookies, ResendingHandler))
         if person:
             self.open("/login", {"token": TOKENS[person], "to": "/account"})
 
-    def open(self, path, form=None):
-        """Returns the status and the text of the page at which a browser ends."""
+    def load(self, url, form=None):
         try:
-            answer = self.opener.open(self.node.url + path, form and urllib.parse.urlencode(form).encode(), timeout=120)
+            answer = self.opener.open(url, form and urllib.parse.urlencode(form).encode(), timeout=120)
         except urllib.error.HTTPError as refusal:
             answer = refusal
         with answer:
-            page = answer.status, answer.read().decode()
-        assert OLD not in page[1] and NEW not in page[1], f"{answer.url} shows a key"
-        if answer.headers["refresh"]:
-            return wait_until(lambda: self.open(answer.url.removeprefix(self.node.url)))
-        return page
+            self.url, text = answer.url, answer.read().decode()
+        assert OLD not in text and NEW not in text, f"{self.url} shows a key"
+        return None if answer.headers["refresh"] else (answer.status, text)
+
+    def open(self, path, form=None):
+        """Returns the status and the text of the page at which a browser comes to rest."""
+        return self.load(self.node.url + path, form) or wait_until(lambda: self.load(self.url))
 
 
 class Connections(unittest.TestCase):
@@ -108,7 +125,9 @@ class Connections(unittest.TestCase):
             (self.folder / name).write_text(text)
 
     def start(self, name="node", settings=(), **variables):
-        tokens = ", ".join(f'{{name = "{one}", role = "{role}", token = "file:{self.folder / one}"}}' for one, role in ROLES.items())
+        tokens = ", ".join(
+            f'{{name = "{one}", role = "{role}", token = "file:{self.folder / one}"}}' for one, role in ROLES.items()
+        )
         env = ENVIRONMENT | {"ERP_URL": self.erp.url, "ERP_KEY": OLD} | variables
         node = Node(self.folder, [f"auth.tokens=[{tokens}]", *settings], name=name, env=env, token=TOKENS["admin"])
         return self.stack.enter_context(node)
@@ -165,12 +184,34 @@ class Connections(unittest.TestCase):
         self.assertNotIn("cannot be decrypted", admin.open(FORM, moved)[1])
         self.wait_for_use(node, self.other, NEW)
 
+    def test_a_system_that_needs_a_person_is_signed_in_to_before_the_go_live(self):
+        connector = re.sub("(?m)^auth: .*$", SIGN_IN, CONNECTOR)
+        self.write({"config/connectors/erp.yaml": connector, "config/company.yaml": "since: 2027-01-01\nlive: false\nuses:\n"})
+        node = self.start(ERP_URL="", ERP_KEY="")
+        admin, callback = Browser(node, "admin"), "/connect/callback"
+        self.assertIn("is being set up", Browser(node, "operator").open("/")[1])
+        self.assertIn("Connect each system", admin.open("/start/orders", {"since": "2027-01-01"})[1])
+        form = {"ERP_URL": self.erp.url, "ERP_CLIENT_ID": "app", "ERP_KEY": OLD, "SYNCLINE_CONNECT_URL": node.url + callback}
+        page = admin.open(f"{FORM}?start=true", {f"env:{name}": value for name, value in form.items()})[1]
+        self.assertEqual(("must sign in to ERP" in page, "Connect each system" in page), (True, True))
+
+        state = re.search('state=([^&"]+)', admin.open("/integrations/connect", {"connector": "erp"})[1])[1]
+        self.assertIn("ERP is connected", admin.open(f"{callback}?code=1&state={state}")[1])
+        self.assertIn("Connected, tested", admin.open(f"{FORM}/test?start=true")[1])
+        self.assertIn("Choose the first day", admin.open("/start/orders", {"since": "soon"})[1])
+        self.assertIn("Syncline is live", admin.open("/start/orders", {"since": "2027-01-01"})[1])
+        self.wait_for_use(node.restart(), self.erp, NEW)
+
     def test_all_nodes_follow_and_go_back_if_one_cannot_decrypt(self):
         port, addresses = find_port(), [f"127.0.0.1:{find_port()}" for _ in range(2)]
         options = f"--bind 127.0.0.1 --port {port} --appendonly yes --appendfsync always".split()
         self.stack.enter_context(Server(["redis-server", *options], self.folder / "redis.log", port, cwd=self.folder))
         self.write({"gossip.key": base64.b64encode(secrets.token_bytes(32)).decode()})
-        shared = ["journal.store=redis", f'journal.redis.urls=["redis://127.0.0.1:{port}"]', f"cluster.seeds={json.dumps(addresses)}"]
+        shared = [
+            "journal.store=redis",
+            f'journal.redis.urls=["redis://127.0.0.1:{port}"]',
+            f"cluster.seeds={json.dumps(addresses)}",
+        ]
         shared += [f"cluster.keys=file:{self.folder / 'gossip.key'}", "cluster.placement.warm_up_step=200ms"]
         own = [[*shared, f"node.name=n{place}", f"cluster.listen={address}"] for place, address in enumerate(addresses)]
         sealing = {"SYNCLINE_SEALING_KEY": secrets.token_hex(32)}

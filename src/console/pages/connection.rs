@@ -26,6 +26,9 @@ use crate::{Backend, ConsoleState};
 /// The step of the first run that has the cards of all systems.
 pub(super) const CONNECT_PATH: &str = "/start/connect";
 
+/// The words while a node starts again with a deployment.
+pub(super) const APPLYING: &str = "Syncline is applying the change.";
+
 /// The field of the button that goes back to the server's settings. No reference looks like it.
 const RESET: &str = "reset";
 
@@ -97,9 +100,8 @@ async fn test(
     (Path(system), Query(origin)): (Path<String>, Query<CardOrigin>),
 ) -> Result<Response, ErrorPage> {
     let connections = find_connections(&backend)?;
-    match connections.read_rollout().await.map_err(to_problem)? {
-        RolloutState::Pending => return Ok(render_wait(&visitor, "Syncline is taking over the change.")),
-        RolloutState::Failed(_) | RolloutState::Done => {}
+    if connections.read_rollout().await.map_err(to_problem)? == RolloutState::Pending {
+        return Ok(render_wait(&visitor, APPLYING));
     }
     Ok(match connections.test_connection(&visitor.who, &system).await.map_err(to_problem)? {
         Some(_) => Redirect::to(&locate(&system, origin.start)).into_response(),
@@ -137,6 +139,9 @@ pub(super) async fn render_card(visitor: &Visitor, backend: &Backend, system: &s
     let rollout =
         if visitor.who.1.role == Role::Admin { connections.read_rollout().await.ok() } else { None };
     html! {
+        @if backend.operate.first_run().is_some_and(|run| !run.is_live()) {
+            div.note.warn { (icon("todo")) p { b { "Syncline is not live yet" } small { a href="/start" { "Continue the set-up" } } } }
+        }
         @if let Some(RolloutState::Failed(why)) = rollout { (render_problem("The last change is not in use", &why)) }
         @match connections.show_connection(system).await {
             Ok(connection) => (render_connection(visitor, &connection, false, None)),
@@ -163,7 +168,7 @@ pub(super) fn render_connection(
                 h2 id={ (id) "-title" } { @if is_start { (title) } @else { "Connection" } }
                 @if visitor.may_decide && connection.is_complete {
                     a.button.slim href={ (path) "/test?start=" (is_start) } {
-                        (icon("plug")) @if connection.test.is_some() { "Test again" } @else { "Test" }
+                        (icon("plug")) @if connection.test.is_some() || connection.accepted_at.is_some() { "Test again" } @else { "Test" }
                     }
                 }
             }
@@ -172,7 +177,7 @@ pub(super) fn render_connection(
                     p.quiet { "It has no address or key that can be set here." }
                 } @else if is_admin {
                     form.stack method="post" action={ (path) "?start=" (is_start) } autocomplete="off" {
-                        div.two {
+                        div.two.pairwise {
                             @for (place, field) in fields.iter().enumerate() {
                                 (render_field(field, &format!("{id}-{place}"), typed.and_then(|typed| typed.get(&field.reference))))
                             }
@@ -191,6 +196,9 @@ pub(super) fn render_connection(
                 }
                 (render_sign_in(visitor, connection))
                 @if let Some(test) = connection.test.as_ref().filter(|_| connection.is_ready()) { (render_test(title, test, is_admin)) }
+                @else if let Some(at) = connection.accepted_at.as_ref().filter(|_| typed.is_none()) {
+                    div.note { (icon("done")) p { b { (title) " accepted the keys on " (render_minute(at)) } } }
+                }
             }
         }
     }
@@ -232,6 +240,7 @@ fn render_field(field: &ConnectionField, id: &str, typed: Option<&String>) -> Ht
                 @match &field.value {
                     ConnectionValue::SealedAt(at) => { "Set on " (render_minute(at)) ". It is never shown again." }
                     _ if !is_unset && field.kind == ConnectionFieldKind::Address => "A new address needs the keys again.",
+                    _ if is_unset && !is_required && field.kind == ConnectionFieldKind::Address && field.about.is_empty() => "Leave it empty for the usual one.",
                     _ if is_unset => (to_sentence(&field.about)),
                     _ => {}
                 }

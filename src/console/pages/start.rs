@@ -18,7 +18,7 @@ use syncline_api::{
 use syncline_base::config::Role;
 
 use super::connection::{
-    CONNECT_PATH, find_connections, follow_review, render_connection, render_problem, render_wait,
+    APPLYING, CONNECT_PATH, find_connections, follow_review, render_connection, render_problem, render_wait,
 };
 use super::icons::icon;
 use super::layout::{ErrorPage, HtmlPage};
@@ -93,7 +93,7 @@ impl<'b> SetupProgress<'b> {
     async fn read(visitor: &Visitor, backend: &'b Backend) -> Result<Self, Response> {
         let all = find_connections(backend).map_err(|problem| ErrorPage::from(problem).into_response())?;
         let failure = match all.read_rollout().await.map_err(to_response)? {
-            RolloutState::Pending => return Err(render_wait(visitor, "Syncline is taking over the change.")),
+            RolloutState::Pending => return Err(render_wait(visitor, APPLYING)),
             RolloutState::Failed(why) => Some(why),
             RolloutState::Done => None,
         };
@@ -236,7 +236,7 @@ fn render_choice(run: &FirstRun, choice: &SystemChoice) -> Html {
                     @if is_optional {
                         label {
                             input type="radio" name=(name) value="" checked[offers().all(|offer| !choice.packages.contains(&offer.package))];
-                            span { b { "None" } small { "The shop reports the payments" } }
+                            span { b { "None" } small { "The shop reports payments" } }
                         }
                     }
                     @for offer in offers() {

@@ -60,11 +60,21 @@ fn build_fields(connector: &ConnectorDef, settings: &[EnvSetting]) -> Vec<Connec
     fields.sort_by_key(|one| {
         (one.kind != ConnectionFieldKind::Address, !one.is_required, one.kind.is_secret())
     });
-    fields
+    // Fields that share a description stand together, and the first has it.
+    let mut grouped: Vec<ConnectionField> = Vec::new();
+    for mut field in fields {
+        let first = grouped.iter().position(|one| !one.about.is_empty() && one.about == field.about);
+        if first.is_some() {
+            field.about.clear();
+        }
+        grouped.insert(first.map_or(grouped.len(), |first| first + 1), field);
+    }
+    grouped
 }
 
 fn build_field(connector: &ConnectorDef, reference: String, setting: Option<&EnvSetting>) -> ConnectionField {
-    let about = setting.map_or_default(|one| one.about.clone());
+    let sentences = setting.into_iter().flat_map(|one| one.about.split(". "));
+    let about = sentences.filter(|one| !one.contains("`syncline ")).collect::<Vec<_>>().join(". ");
     let is_base = matches!(&connector.base_url, Setting::Ref { reference: own, .. } if *own == reference);
     let (kind, label) = if is_base {
         (ConnectionFieldKind::Address, "Address".to_owned())
@@ -117,7 +127,7 @@ owner: {team: finance, escalate: "#finance"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:BOOKS_HOST"}
 auth:
-  scheme: client_credentials
+  scheme: oauth2_client_credentials
   token_url: {ref: "env:ERP_TOKEN_URL"}
   client_id: {ref: "env:ERP_CLIENT_ID"}
   client_secret: {ref: "file:/run/secrets/erp_pin"}

@@ -99,6 +99,13 @@ fn finish<T>(run: impl Future<Output = T>) -> T {
     }
 }
 
+impl<'a> DryRun<'a> {
+    /// Creates a run whose requests go through `node`. Its futures block, and are never pending.
+    pub fn within_node(integration: &'a Integration, node: NodeReader<'a>, now: Timestamp) -> Self {
+        Self { node: Some(node), ..Self::without_systems(integration, now) }
+    }
+}
+
 /// The dry runs of the integration in force and of a draft.
 #[derive(Debug)]
 pub struct DraftTrial<'a> {
@@ -109,7 +116,7 @@ pub struct DraftTrial<'a> {
 impl<'a> DraftTrial<'a> {
     /// Creates a trial whose requests go through `node`.
     pub fn new([before, after]: [&'a Integration; 2], node: NodeReader<'a>, now: Timestamp) -> Self {
-        let run = |integration| DryRun { node: Some(node), ..DryRun::without_systems(integration, now) };
+        let run = |integration| DryRun::within_node(integration, node, now);
         Self { before: run(before), after: run(after) }
     }
 

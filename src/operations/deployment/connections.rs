@@ -4,6 +4,7 @@
 //! `deployment/connections`.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use syncline_actors::rights::{ActionKind, DeploymentFacts};
 use syncline_actors::time::Timestamp;
@@ -28,6 +29,9 @@ use super::proposal::{DeploymentProposal, Signatory};
 use super::{Replacement, WHAT, run_blocking, text};
 use crate::OperationsService;
 
+/// A single node stops answering within a second of a deployment, once its calls under way have ended.
+const PATIENCE_ALONE: Duration = Duration::from_secs(30);
+
 #[syncline_macros::async_impl]
 impl OperateConnections for OperationsService {
     async fn show_connection(&self, system: &str) -> Result<SystemConnection, Refusal> {
@@ -47,6 +51,7 @@ impl OperateConnections for OperationsService {
             ConnectionField { value: value.unwrap_or_default(), ..field.clone() }
         };
         let sign_in = if needs_person(connector) { self.read_sign_in_of(system).await } else { None };
+        let is_tested = !connector.checks.steps.is_empty() && !needs_person(connector);
         Ok(SystemConnection {
             system: system.to_owned(),
             title: connector.title.to_string(),
@@ -56,6 +61,9 @@ impl OperateConnections for OperationsService {
                 && check_settings(connector, &*context.machine).is_ok(),
             is_locked: context.is_locked(system),
             sign_in,
+            accepted_at: stored
+                .filter(|_| is_tested)
+                .and_then(|stored| stored.keys_at.values().max().cloned()),
             test: context.tests.lock().get(system).cloned(),
         })
     }
@@ -101,8 +109,8 @@ impl OperateConnections for OperationsService {
             let state = self.load_deployed(DeploymentKind::of(&running)).await?;
             let Some(at) = text(&state, "at").and_then(|at| Timestamp::parse(&at)) else { continue };
             if text(&state, "hash").is_some_and(|hash| hash != running) {
-                let why = "This node has not taken the change. It takes none if it was started with --dev or --own-files.";
-                let is_late = now.since(at) > PATIENCE;
+                let why = "This node has not taken the change. The demo takes none, and neither does a node that was started with --dev or --own-files.";
+                let is_late = now.since(at) > if self.cluster.is_some() { PATIENCE } else { PATIENCE_ALONE };
                 return Ok(if is_late {
                     RolloutState::Failed(why.to_owned())
                 } else {

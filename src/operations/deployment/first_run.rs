@@ -1,5 +1,9 @@
 //! Leads a node from the choice of its systems to its go-live. Each step is a deployment of files.
 
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use futures::FutureExt as _;
 use syncline_actors::envelope::Envelope;
 use syncline_actors::value::Value;
 use syncline_api::{
@@ -7,18 +11,21 @@ use syncline_api::{
     OperateFirstRun, OrderPreview, PlannedOrder, PlannedOutlook, Principal, Refusal, SetupFinding,
     SystemChoice, SystemLack,
 };
-use syncline_connector::trial::{TrialDeps, TrialSession};
-use syncline_integration::dry_run::{DocumentEnd, DocumentPlan, DryRun, RecentDocuments, backdate};
+use syncline_connector::step_run::StepCall;
+use syncline_integration::dry_run::{
+    DocumentEnd, DocumentPlan, DryRun, NodeReader, REPORTED, RecentDocuments, backdate,
+};
 use syncline_integration::first_run::{self, SHIPPED};
-use syncline_integration::{Files, package};
+use syncline_integration::{Files, Integration, package};
 use syncline_model::money::MoneyAmount;
+use tokio::runtime::Handle;
 
 use super::connection_test::clean_text;
 use super::run_blocking;
 use crate::OperationsService;
 
-/// The message by which a source reports an order.
-const ORDER_REPORTED: &str = "order.reported";
+/// A preview makes no request after this time. The orders that are left are then shown as not known.
+const PREVIEW_TIME: Duration = Duration::from_mins(2);
 
 #[syncline_macros::async_impl]
 impl OperateFirstRun for OperationsService {
@@ -60,11 +67,7 @@ impl OperateFirstRun for OperationsService {
 
     async fn preview_orders(&self, who: &Principal) -> Result<Option<OrderPreview>, Refusal> {
         self.check_not_live(who)?;
-        let service = self.clone();
-        self.connections
-            .previewing
-            .poll(String::new(), async move { service.plan_recent_orders().await })
-            .await
+        self.connections.previewing.poll(String::new(), self.clone().build_preview()).await
     }
 
     async fn go_live(&self, who: &Principal, since: &str) -> Result<DeploymentReview, Refusal> {
@@ -100,20 +103,27 @@ impl OperationsService {
         self.submit_deployment(who, DeployRequest::Apply { files, instead_of, reason }).await
     }
 
-    async fn plan_recent_orders(&self) -> Result<OrderPreview, Refusal> {
-        let (reader, files, context) = (self.to_reader(), self.files.clone(), self.connections.clone());
-        let integration = run_blocking(move || {
-            context.list_fields();
-            let integration = reader.read_in_force(&files)?;
-            Ok(backdate(&integration).unwrap_or(integration))
+    async fn build_preview(self) -> Result<OrderPreview, Refusal> {
+        let (service, runtime) = (self.clone(), Handle::current());
+        let planned = run_blocking(move || {
+            let integration = service.to_reader().read_in_force(&service.files)?;
+            let (integration, end) =
+                (backdate(&integration).unwrap_or(integration), Instant::now() + PREVIEW_TIME);
+            let read = |call: &StepCall| {
+                if Instant::now() > end || service.leaving.load(Ordering::Relaxed) {
+                    return Err("time has run out".to_owned());
+                }
+                service.read_for_trial(&runtime, call, end)
+            };
+            let run = DryRun::within_node(&integration, NodeReader(&read), service.clock.now());
+            Ok(service.plan_recent_orders(&integration, run).now_or_never().expect("a node's reader blocks"))
         });
-        let (integration, context) = (integration.await?, &self.connections);
-        let lookup = context.lookup.clone();
-        let lookup = move |reference: &str| lookup(reference);
-        let deps = TrialDeps { lookup, wire: &*context.wire, clock: self.clock.clone(), is_dry: false };
-        let mut run =
-            DryRun::new(&integration, TrialSession::new(&integration.connectors, deps), self.clock.now());
-        let mut preview = OrderPreview { lacks: self.list_lacks().await, ..OrderPreview::default() };
+        let planned = planned.await?;
+        Ok(OrderPreview { lacks: self.list_lacks().await, ..planned })
+    }
+
+    async fn plan_recent_orders(&self, integration: &Integration, mut run: DryRun<'_>) -> OrderPreview {
+        let mut preview = OrderPreview::default();
         for source in integration.sources.values().filter(|source| source.poll.is_some()) {
             let mut sends = source.messages.values().flat_map(|rule| &rule.send);
             if !sends.any(|send| send.process.value == "order") {
@@ -136,7 +146,7 @@ impl OperationsService {
                 preview.orders.extend(self.describe_plan(&messages, plan));
             }
         }
-        Ok(preview)
+        preview
     }
 
     async fn list_lacks(&self) -> Vec<SystemLack> {
@@ -153,7 +163,7 @@ impl OperationsService {
 
     /// Returns `None` for a document that is no order and would not stop.
     fn describe_plan(&self, messages: &[Envelope], plan: DocumentPlan) -> Option<PlannedOrder> {
-        let report = messages.iter().find(|message| message.body.name() == ORDER_REPORTED);
+        let report = messages.iter().find(|message| message.body.name() == REPORTED);
         let order = report.and_then(|message| message.body.data()?.get("order"));
         let outlook = match plan.end {
             DocumentEnd::Stops(stop) => PlannedOutlook::Stops(self.hide_keys(&stop.reason)),

@@ -127,7 +127,7 @@ impl OperationsService {
     }
 
     /// Makes a request of a trial, and waits for its turn until `end`.
-    fn read_for_trial(
+    pub(super) fn read_for_trial(
         &self,
         runtime: &Handle,
         call: &StepCall,

@@ -57,14 +57,14 @@ class TerminalNode(Server):
         return {"authorization": f"Bearer {token.read_text().strip()}"} if token.exists() else {}
 
     def run(self, *arguments):
-        done = subprocess.run([PROGRAM, *arguments], env=self.env, cwd=self.cwd, capture_output=True, text=True)
+        done = subprocess.run([PROGRAM, *arguments], check=False, env=self.env, cwd=self.cwd, capture_output=True, text=True)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout
 
 
 class Company:
     def __init__(self, work, shop, erp, proxy, node):
-        self.work, self.shop, self.erp, self.proxy, self.node = work, shop, erp, proxy, node
+        self.work, self.shop, self.erp, self.proxy, self.node = (work, shop, erp, proxy, node)
         self.variables = shop.environment() | erp.environment(proxy.url)
         self.keys = [self.variables[name] for name in ("VENDURE_API_KEY", "TRYTON_KEY", "TRYTON_PASSWORD")]
         self.orders = []
@@ -106,7 +106,8 @@ def company(tmp_path):
         for system, own in ((shop, port), (erp, port + 1)):
             stack.callback(system.stop)
             system.start(own)
-        rates = {one.sku: one.tax_rate for one in VARIANTS.values() if one.is_stocked}
+        # Tryton knows the shirt under another code.
+        rates = {"HEMD-1" if one.sku == "SHIRT" else one.sku: one.tax_rate for one in VARIANTS.values() if one.is_stocked}
         erp.add_products([{"sku": sku, "name": sku, "stock": 100, "tax_rate": rate} for sku, rate in rates.items()])
         proxy = CountingProxy(port + 2, port + 1, 0)
         stack.callback(proxy.stop)
@@ -128,6 +129,11 @@ def test_an_empty_folder_leads_to_paid_invoices_by_clicks_alone(company):
     company.wait_until_paid()
     assert proxy.writes > 0
     company.play("findOrder", order=codes[0])
+
+    shirt = company.place(Shirt=1)
+    node.wait_for(lambda: shirt in node.fetch("GET", "/v1/exceptions").text, "the order to wait", timeout=300)
+    company.play("mapProduct", order=shirt, product="HEMD-1")
+    company.check_ordinary_order()
 
     company.play("moveErp", address=company.erp.environment(f"http://127.0.0.1:{company.erp.port}")["TRYTON_URL"])
     requests = proxy.requests

@@ -12,6 +12,7 @@ use crate::pages::connection::{render_problem, render_wait};
 use crate::pages::icons::icon;
 use crate::pages::inbox::format::{format_count, money};
 use crate::pages::locale::Locale;
+use crate::pages::plain::render_plain;
 use crate::pages::visitor::{Decider, Visitor};
 use crate::pages::words::encode;
 
@@ -64,7 +65,7 @@ fn render_form(today: &str, preview: Option<&OrderPreview>) -> Html {
                     label for="since" { "Book orders from" }
                     input id="since" type="date" name="since" value=(today) required aria-describedby="since-help";
                     small id="since-help" {
-                        "An older order is left out until it is paid, shipped or changed. Choose an earlier day only if nobody has invoiced those orders. The day cannot be moved forward later."
+                        "From this day on, nobody must invoice orders by hand. An older order is left out until it is paid, shipped or changed. The day cannot be moved forward later."
                     }
                 }
                 div.buttons { button.first.grows { "Go live" } }
@@ -102,8 +103,8 @@ fn render_preview(preview: &OrderPreview) -> Html {
                 header { h2 { "Left to set up" } }
                 div.body { ul.checks { @for lack in &preview.lacks {
                     li { (icon("todo")) p {
-                        a href={ "/systems/" (encode(&lack.system)) } { (lack.title) } ": " (lack.finding.reason.replace('`', ""))
-                        small { (lack.finding.fix.replace('`', "")) }
+                        a href={ "/systems/" (encode(&lack.system)) } { (lack.title) } ": " (render_plain(&lack.finding.reason))
+                        small { (render_plain(&lack.finding.fix)) }
                     } }
                 } } }
             }
@@ -116,7 +117,7 @@ fn render_preview(preview: &OrderPreview) -> Html {
                     tbody { @for order in &preview.orders { (render_order(order)) } }
                 } }
             }
-            footer { small { "Each order is tried up to its first booking. Invoice and payment follow once it is paid or shipped." } }
+            footer { small { "Each order is tried as if it were new, up to its first booking. Invoice and payment follow once it is paid or shipped." } }
         }
     }
 }
@@ -130,7 +131,7 @@ fn render_order(order: &PlannedOrder) -> Html {
             td {
                 @match &order.outlook {
                     PlannedOutlook::Books(operations) => { span.pill.good { "Book it" } br; small { (name_documents(operations)) } }
-                    PlannedOutlook::Stops(why) => { span.pill.warn { "Ask a person" } br; small { (why.replace('`', "")) } }
+                    PlannedOutlook::Stops(why) => { span.pill.warn { "Ask a person" } br; small { (render_plain(why)) } }
                     PlannedOutlook::Unknown(why) => { span.pill { "Not known" } br; small { (why.replace('`', "")) } }
                     PlannedOutlook::Rests => span.pill { "Book nothing yet" },
                 }

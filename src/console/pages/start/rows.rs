@@ -1,22 +1,27 @@
 //! The step in which an admin accepts or corrects the taxes and accounts that are proposed from the systems' lists.
 
+use std::time::Duration;
+
 use axum::extract::Form;
 use axum::http::Uri;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use syncline_api::{
-    LookupKind, LookupRow, LookupTable, MappingChoice, RowCells, RowChange, RowState, SystemConnection,
-    SystemTables, TableQuery,
+    LookupKind, LookupRow, LookupTable, MappingChoice, Refusal, RowCells, RowChange, RowState,
+    SystemConnection, SystemTables, TableQuery,
 };
 use syncline_base::problem::HttpProblem;
 
 use super::{ORDERS_PATH, ROWS_PATH, SetupProgress, StepResult, follow_form, to_response};
 use crate::Backend;
-use crate::pages::connection::render_problem;
+use crate::pages::connection::{render_problem, render_wait};
 use crate::pages::layout::ErrorPage;
 use crate::pages::visitor::{Decider, Visitor};
 use crate::pages::words::encode;
+
+/// The time for which a request waits for the lists, within `http.request_timeout`.
+const LISTS_WAIT: Duration = Duration::from_secs(6);
 
 /// The name of a row's list in the form.
 #[derive(Debug, Serialize, Deserialize)]
@@ -43,7 +48,7 @@ impl RowField {
 
 pub(super) async fn show(visitor: Visitor, backend: Backend) -> StepResult {
     let progress = SetupProgress::read_for(ROWS_PATH, &visitor, &backend).await?;
-    Ok(progress.render(&visitor, ROWS_PATH, None, &render_form(&progress, &backend, &[]).await?))
+    Ok(progress.render(&visitor, ROWS_PATH, None, &render_form(&visitor, &progress, &backend, &[]).await?))
 }
 
 pub(super) async fn save(
@@ -67,24 +72,33 @@ pub(super) async fn save(
             &visitor,
             ROWS_PATH,
             Some(&why),
-            &render_form(&progress, &backend, &form).await?,
+            &render_form(&visitor, &progress, &backend, &form).await?,
         )),
     }
 }
 
 /// `typed` is a form that was refused.
 async fn render_form(
+    visitor: &Visitor,
     progress: &SetupProgress<'_>,
     backend: &Backend,
     typed: &[(String, String)],
 ) -> Result<Html, Response> {
-    let mut all = Vec::new();
-    if let Some(tables) = backend.operate.tables() {
-        for connection in &progress.connections {
-            let query = TableQuery { system: connection.system.clone(), ..TableQuery::default() };
-            all.push((connection, tables.read_tables(&query).await.map_err(to_response)?));
+    let (operate, systems) = (backend.operate.clone(), progress.run.systems.clone());
+    // It goes on after the request, and the node keeps the lists for the next one.
+    let reading = tokio::spawn(async move {
+        let mut all = Vec::new();
+        let Some(tables) = operate.tables() else { return Ok(all) };
+        for system in systems {
+            all.push(tables.read_tables(&TableQuery { system, ..TableQuery::default() }).await?);
         }
-    }
+        Ok(all)
+    });
+    let Ok(read) = tokio::time::timeout(LISTS_WAIT, reading).await else {
+        return Err(render_wait(visitor, "Syncline reads your systems’ lists."));
+    };
+    let read = read.unwrap_or_else(|error| Err(Refusal::Broken(error.to_string()))).map_err(to_response)?;
+    let all: Vec<_> = progress.connections.iter().zip(read).collect();
     Ok(html! {
         form.stack method="post" action=(ROWS_PATH) {
             @for (connection, read) in &all {
@@ -115,7 +129,7 @@ fn render_table(
         @if is_asked && !rows.is_empty() {
             section.card {
                 header { h2 { (table.title) " in " (connection.title) } }
-                div.body { div.two {
+                div.body { div.two.pairwise {
                     @for (row, choices) in rows { (render_row(table, (row, &column.name), choices, typed)) }
                 } }
                 footer { a href={ "/systems/" (encode(&connection.system)) } { "Add other rows on the page of " (connection.title) } }
@@ -131,7 +145,7 @@ fn render_row(
     typed: &[(String, String)],
 ) -> Html {
     let saved = row.cells.get(column).cloned().unwrap_or_default();
-    let is_removable = table.kind != LookupKind::Accounts;
+    let is_removable = row.is_removable;
     let field = RowField {
         table: table.name.clone(),
         key: row.key.clone(),
