@@ -84,11 +84,11 @@ pub use cluster::{
     AcceptLossRequest, ActiveOverride, ClusterInfo, HolderInfo, MemberInfo, OverrideRequest, SuspectShard,
 };
 #[doc(hidden)]
-#[doc(hidden)]
 pub use connection::{
     ConnectionChange, ConnectionField, ConnectionFieldKind, ConnectionTest, ConnectionValue,
     OperateConnections, RolloutState, SystemConnection,
 };
+#[doc(hidden)]
 pub use connector::{ApiEndInfo, KeyRefusalInfo, SystemStatus};
 pub use connector::{ConnectorInfo, DailyBudgetInfo, PauseRequest, ResumeRequest, SignInPage, SignInStatus};
 pub use contracts::Contracts;

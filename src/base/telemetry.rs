@@ -39,7 +39,5 @@ pub use disk::record_spool;
 pub use disk::{measure_disk, record_flush};
 pub use gauges::{BalanceGauges, ClusterGauges, ConnectorGauges, GaugeSnapshot, IntakeGauges, SloGauges};
 #[doc(hidden)]
-#[doc(hidden)]
-pub use process::measure_process;
-pub use process::render_process_metrics;
+pub use process::{measure_process, render_process_metrics};
 pub use recorder::Metrics;

@@ -21,6 +21,7 @@ pub struct BoardSnapshot {
 const SAMPLES_MAX: usize = 161;
 
 /// A node's work since its process started.
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct LoadSample {
     pub at: Timestamp,

@@ -58,12 +58,20 @@ async fn show(
         let Some(overviews) = operate.overviews() else { return Ok(None) };
         overviews.load_close_progress().await
     };
-    let (inbox, outcomes, close, systems, sources) = tokio::join!(
+    let load_accounts = async {
+        let Some(imports) = operate.imports() else { return Ok(Vec::new()) };
+        match imports.list_bank_accounts().await {
+            Err(Refusal::Forbidden(_)) => Ok(Vec::new()),
+            listed => listed,
+        }
+    };
+    let (inbox, outcomes, close, systems, sources, accounts) = tokio::join!(
         operate.inbox(&visitor.who, &all, 1),
         limit_time(load_outcomes),
         limit_time(load_close),
         limit_time(operate.list_systems()),
         limit_time(operate.sources()),
+        limit_time(load_accounts),
     );
     let inbox = inbox.map_err(to_problem)?;
     if let Err(refusal @ (Refusal::Malformed(_) | Refusal::NotFound(_) | Refusal::Forbidden(_))) = outcomes {
@@ -84,7 +92,7 @@ async fn show(
                     ". Days begin at midnight UTC."
                 }
             }
-            @if takes_statements && visitor.may_decide { a.button href="/statements" { (icon("bank")) "Import a statement" } }
+            @if takes_statements && visitor.may_decide { a.button href="/import" { (icon("bank")) "Import a statement" } }
         }
         div class=(if close.is_some() { "split" } else { "stack" }) {
             (needs::render_card(&inbox, &visitor))
@@ -94,8 +102,8 @@ async fn show(
             Ok(outcomes) => (render_outcomes(&outcomes)),
             Err(refusal) => (render_failure("The figures", refusal)),
         }
-        @match systems.and_then(|systems| Ok((systems, sources?))) {
-            Ok((systems, sources)) => (strip::render_strip(&systems.items, &sources.items)),
+        @match systems.and_then(|systems| Ok((systems, sources?, accounts?))) {
+            Ok((systems, sources, accounts)) => (strip::render_strip(&backend, (&systems.items, &sources.items, &accounts), &inbox.as_of)),
             Err(refusal) => (render_failure("The systems", refusal)),
         }
     };

@@ -109,7 +109,7 @@ pub(super) struct SystemRights {
 }
 
 /// Returns true for the program's own connectors, which are no systems to finance.
-fn is_built_in(connector: &ConnectorInfo) -> bool {
+pub(super) fn is_built_in(connector: &ConnectorInfo) -> bool {
     [ENTITY, CONNECTION].contains(&&*connector.name)
 }
 

@@ -13,8 +13,9 @@ use crate::pages::columns::{ColumnSet, load_rows};
 use crate::pages::icons::icon;
 use crate::pages::inbox::format::{capitalize, format_count, pluralize};
 use crate::pages::layout::{ErrorPage, HtmlPage};
+use crate::pages::names::{find_name, load_names};
 use crate::pages::visitor::Visitor;
-use crate::pages::words::{encode, render_entity_link, render_minute, to_words};
+use crate::pages::words::{encode, entity_path, render_minute, to_words};
 
 /// Records per page.
 const ROWS: usize = 50;
@@ -138,6 +139,8 @@ pub(super) async fn show(
     let found = overviews.list_counted(&query).await.map_err(to_problem)?;
     let rows = load_rows(&backend, found.items, |record| &record.id).await?;
     let (shown, CountedQuery { process, days, figure, .. }) = (ColumnSet::of(&rows, true), &query);
+    let names =
+        load_names(&backend, rows.iter().map(|(record, _)| record.id.clone()).collect::<Vec<_>>()).await;
     let title = format!("{} {}", capitalize(&pluralize(process)), describe(figure));
     let content = html! {
         nav.crumbs aria-label="Breadcrumb" { a href={ "/?process=" (encode(process)) } { "Home" } span { "/" } (capitalize(&pluralize(process))) }
@@ -153,8 +156,9 @@ pub(super) async fn show(
             div.wide { table {
                 thead { tr { th scope="col" { (capitalize(&to_words(process))) } (shown.render_plain_headings()) th scope="col" { "State" } th scope="col" { "Last change" } } }
                 tbody { @for (record, columns) in &rows { tr {
-                    td { (render_entity_link(&record.id)) } (shown.render_cells(columns))
-                    td { (to_words(&record.status)) } td { (render_minute(&record.updated_at)) }
+                    @let name = names.get(&record.id).and_then(Option::as_ref);
+                    td { a href=(entity_path(&record.id)) { (find_name(&names, &record.id)) } } (shown.render_cells(columns))
+                    td { (name.map_or_else(|| to_words(&record.status), |name| name.status.clone())) } td { (render_minute(&record.updated_at)) }
                 } } }
             } }
         } @else if found.next.is_some() {

@@ -8,8 +8,8 @@ use syncline_model::entity::amount::ExactDecimal;
 use syncline_model::time::Timestamp;
 
 use crate::pages::icons::{icon, status_icon};
-use crate::pages::inbox::format::{capitalize, format_count, format_number, format_sums, money};
-use crate::pages::locale::localize;
+use crate::pages::inbox::format::{format_count, format_number, format_sums, money};
+use crate::pages::plain::to_heading;
 use crate::pages::visitor::Visitor;
 use crate::pages::words::encode;
 
@@ -112,12 +112,12 @@ fn render_row(group: &CauseGroup, now: &str, may_decide: bool, is_first: bool) -
         }
         _ => format!("/exceptions?cause={}", encode(&group.key)),
     };
-    let title = capitalize(&localize(if group.title.is_empty() { &group.cause } else { &group.title }));
+    let title = to_heading(if group.title.is_empty() { &group.cause } else { &group.title });
     let age = measure_age(&group.oldest, now);
     html! {
         li {
             span.tile { (icon(picture)) }
-            p { strong { (title) } small { (format_count(group.count, &group.process)) @if !group.owners.is_empty() { " · " (group.owners.join(", ")) } } }
+            p { strong { (title) } small { (format_count(group.count, &group.process)) @if !group.owners.is_empty() { " · " (group.owners.join(", ").replace(['-', '_'], " ")) } } }
             p.num { strong { (format_sums(&group.amounts)) } small.is-warn[age >= DAY_SECONDS] { time datetime=(group.oldest) { (format_age(age)) } } }
             a.button.slim.first[is_first && may_decide] href=(link) { (verb) span.unseen { ": " (title) } }
         }

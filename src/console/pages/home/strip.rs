@@ -1,19 +1,27 @@
 //! The strip of systems with their health.
 
-use maud::{Html, html};
-use syncline_api::{SourceDetails, SystemStatus};
-use syncline_model::builtin::letter::ENTITY;
+use std::time::Duration;
 
+use maud::{Html, html};
+use syncline_api::{BankAccount, SourceDetails, SystemStatus};
+use syncline_model::time::Timestamp;
+
+use crate::Backend;
+use crate::pages::calendar::shorten_day;
 use crate::pages::icons::icon;
-use crate::pages::inbox::format::format_count;
-use crate::pages::systems::Health;
-use crate::pages::words::encode;
+use crate::pages::import::name_account;
+use crate::pages::inbox::format::{capitalize, format_count};
+use crate::pages::systems::{Health, describe_purpose, is_built_in};
+use crate::pages::words::system_path;
 
 /// Number of systems in the strip. Those that need a look come first.
 const TILES_MAX: usize = 12;
 
-struct SystemTile<'t> {
-    title: &'t str,
+/// An account whose last statement is older than this is due for the next.
+const STATEMENT_DUE: Duration = Duration::from_hours(8 * 24);
+
+struct SystemTile {
+    title: String,
     link: String,
     picture: &'static str,
     /// None while it works normally.
@@ -45,7 +53,7 @@ fn belongs_to(source: &SourceDetails, connector: &str) -> bool {
         || source.poll.as_ref().is_some_and(|poll| poll.call.split(['.', ':']).next() == Some(connector))
 }
 
-fn describe_system<'t>(system: &'t SystemStatus, sources: &[SourceDetails]) -> SystemTile<'t> {
+fn describe_system(backend: &Backend, system: &SystemStatus, sources: &[SourceDetails]) -> SystemTile {
     let (connector, health) = (&system.connector, Health::of(&system.connector));
     let queue = match connector.waiting {
         Some(0) => "Nothing waits for it".to_owned(),
@@ -59,19 +67,19 @@ fn describe_system<'t>(system: &'t SystemStatus, sources: &[SourceDetails]) -> S
         || system.api_end.as_ref().map(|_| ("Its interface ends", "An engineer must update it".to_owned()));
     let (trouble, detail) = of_calls.or_else(of_sources).or_else(of_api).unzip();
     SystemTile {
-        title: &connector.title,
-        link: format!("/systems/{}", encode(&connector.name)),
-        picture: "plug",
+        title: connector.title.clone(),
+        link: system_path(&connector.name),
+        picture: describe_purpose(backend, &connector.name).0,
         trouble,
         detail: detail.unwrap_or(queue),
     }
 }
 
 /// Describes a system that only sends, if it is known not to work. Nothing tells that it does.
-fn describe_source(source: &SourceDetails) -> Option<SystemTile<'_>> {
+fn describe_source(source: &SourceDetails) -> Option<SystemTile> {
     let (trouble, detail) = find_source_trouble(source)?;
     Some(SystemTile {
-        title: &source.title,
+        title: source.title.clone(),
         link: "/systems".to_owned(),
         picture: "inbox",
         trouble: Some(trouble),
@@ -79,16 +87,39 @@ fn describe_source(source: &SourceDetails) -> Option<SystemTile<'_>> {
     })
 }
 
-pub(super) fn render_strip(systems: &[SystemStatus], sources: &[SourceDetails]) -> Html {
-    let mut tiles: Vec<SystemTile<'_>> = systems
+fn describe_account(account: &BankAccount, now: &str) -> SystemTile {
+    let age = Timestamp::parse(now)
+        .zip(Timestamp::parse_date(&account.last_day))
+        .map(|(now, last)| now.since(last));
+    let troubles = [
+        (!account.gaps.is_empty(), "A statement is missing"),
+        (account.is_held, "Needs a decision"),
+        (age.is_some_and(|age| age > STATEMENT_DUE), "Statement due"),
+    ];
+    SystemTile {
+        title: capitalize(&name_account(&account.account)),
+        link: "/statements".to_owned(),
+        picture: "bank",
+        trouble: troubles.into_iter().find(|(is_so, _)| *is_so).map(|(_, words)| words),
+        detail: age.map_or_default(|_| format!("Read up to {}", shorten_day(&account.last_day))),
+    }
+}
+
+pub(super) fn render_strip(
+    backend: &Backend,
+    (systems, sources, accounts): (&[SystemStatus], &[SourceDetails], &[BankAccount]),
+    now: &str,
+) -> Html {
+    let mut tiles: Vec<SystemTile> = systems
         .iter()
-        .filter(|system| system.connector.name != ENTITY)
-        .map(|system| describe_system(system, sources))
+        .filter(|system| !is_built_in(&system.connector))
+        .map(|system| describe_system(backend, system, sources))
         .collect();
     let alone = sources
         .iter()
         .filter(|source| !systems.iter().any(|system| belongs_to(source, &system.connector.name)));
     tiles.extend(alone.filter_map(describe_source));
+    tiles.extend(accounts.iter().map(|account| describe_account(account, now)));
     tiles.sort_by_key(|tile| tile.trouble.is_none());
     let working = tiles.iter().filter(|tile| tile.trouble.is_none()).count();
     html! {
