@@ -231,6 +231,25 @@ impl Demo {
         faults
     }
 
+    /// Tries and saves a row on the ERP's page, and waits until the node runs it.
+    async fn edit_table(&self) {
+        let draft = r#"[["accounts_taxes",{"country":"FR","rate":"20","supply":""}],"Removed"]"#;
+        for (verb, words) in [("try", "would stop"), ("save", "It holds within")] {
+            let ask =
+                self.client.post(format!("{}/systems/accounts", self.home)).header("origin", &self.home);
+            let page =
+                ask.form(&[("draft", draft), ("do", verb)]).send().await.unwrap().text().await.unwrap();
+            assert!(page.contains(words), "{}", read_text(&page));
+        }
+        // It divides by zero while the row is there.
+        let probe = "1 / (1 - size(table('accounts_taxes').filter(row, row.country == 'FR')))";
+        let began = tokio::time::Instant::now();
+        while let Err(said) = self.try_run(&["eval", probe, "--on", "order/webshop-100001"]) {
+            assert!(began.elapsed() < PATIENCE, "{said}");
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
     /// Returns the number of an order's invoice.
     async fn find_invoice(&self, order: u32) -> String {
         self.ask(&format!("entities/order/webshop-{order}")).await["fields"]["invoice"]
@@ -333,5 +352,6 @@ async fn every_page_of_the_demo_has_true_content_and_its_inbox_holds_still() {
     let new = list_changes(before.values(), after.values());
     assert!(matches!(&new[..], [item] if item.contains("must be paid back")), "{new:#?}");
     faults.extend(demo.let_polls_run().await);
+    demo.edit_table().await;
     assert!(faults.is_empty(), "{} faults in {} pages:\n{}", faults.len(), pages.len(), faults.join("\n"));
 }

@@ -66,11 +66,14 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     let (tell, bar) = start_progress();
     let played = play(&plan, tell).await;
     bar.finish_and_clear();
-    let (stage, books) = played.map_err(|error| CliError::internal(error.to_string()))?;
+    let (mut stage, books) = played.map_err(|error| CliError::internal(error.to_string()))?;
     show(&books, out)?;
     if !args.once {
         print_endpoints(&stage, &directory);
-        wait_for_stop().await?;
+        stage
+            .follow_edits(wait_for_stop())
+            .await
+            .map_err(|error| CliError::internal(error.to_string()))??;
     }
     stage.stop().await;
     if ours {

@@ -10,6 +10,8 @@ const findRow = (page, name) => page.getByRole('row').filter({ has: page.getByRo
 const readTaxes = async (office) => (await office.api('edits')).items.map(({ key, cells }) => `${key.country} ${cells.code ?? 'removed'}`);
 
 async function openErp(page) {
+  // Under a policy, saving runs all test cases of the integration.
+  page.setDefaultTimeout(90_000);
   await navigate(page, 'Systems');
   await click(page, 'link', 'Simulated ERP');
 }

@@ -1,7 +1,8 @@
 //! The node and the sandbox of the demo: starts, kills and restarts them.
 
 use std::fmt;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, TcpListener};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use syncline_api::Operate;
 use syncline_base::clock::SystemClock;
 use syncline_base::config::Settings;
 use syncline_integration::{self as integration, Files, Integration};
-use syncline_node::{Node, NodeDeps, ReferenceResolver};
+use syncline_node::{Machine, Node, ReferenceResolver};
 use tokio::sync::RwLock;
 
 use super::patience::{Patience, TimedOut};
@@ -75,7 +76,7 @@ impl DemoStage {
         if settings.journal_path().exists() {
             return Err(Error::NotEmpty(plan.directory.clone()));
         }
-        let node = start_node(&settings, &files, &sandbox).await?;
+        let node = start_node(None, &settings, &files, &sandbox).await?;
         // After a restart the node must have the same address.
         settings.http.listen = node.address();
         sandbox.set_target(&format!("http://{}", node.address()))?;
@@ -104,6 +105,24 @@ impl DemoStage {
         stopped
     }
 
+    /// Restarts the node for each edit that a visitor saves, as `syncline run` does, until `end` is ready. Returns its result.
+    #[doc(hidden)]
+    pub async fn follow_edits<T>(&mut self, end: impl Future<Output = T>) -> Result<T, Error> {
+        let (mut end, place) = (pin!(end), self.node.get_mut());
+        while let Some(mut node) = place.take() {
+            tokio::select! {
+                result = &mut end => {
+                    *place = Some(node);
+                    return Ok(result);
+                }
+                () = node.wait_for_deployment() => {}
+            }
+            let port = node.stop_for_restart().await;
+            *place = Some(start_node(port, &self.settings, &self.files, &self.sandbox).await?);
+        }
+        Ok(end.await)
+    }
+
     /// Kills the node at any moment.
     pub(super) async fn kill(&self) {
         let node = self.node.write().await.take();
@@ -115,7 +134,7 @@ impl DemoStage {
     /// Restarts the node with the same store.
     pub(super) async fn restart(&self) -> Result<(), Error> {
         let mut place = self.node.write().await;
-        *place = Some(start_node(&self.settings, &self.files, &self.sandbox).await?);
+        *place = Some(start_node(None, &self.settings, &self.files, &self.sandbox).await?);
         Ok(())
     }
 
@@ -158,8 +177,19 @@ fn load_integration(files: &Files) -> Result<Integration, Error> {
     read.integration.ok_or_else(|| Error::Integration(read.problems.to_string()))
 }
 
-async fn start_node(settings: &Settings, files: &Files, sandbox: &Sandbox) -> Result<Node, Error> {
-    let integration = load_integration(files)?;
+/// Starts a node with what people have applied and edited since the demo was played; at first with `files`.
+async fn start_node(
+    port: Option<TcpListener>,
+    settings: &Settings,
+    files: &Files,
+    sandbox: &Sandbox,
+) -> Result<Node, Error> {
+    let machine = Machine::open(settings).await?;
+    let applied = machine.load_deployment().await?.map(|applied| applied.files()).transpose();
+    let files = applied.map_err(Error::Integration)?.unwrap_or_else(|| files.clone());
+    let edits = machine.load_edits().await?;
+    let integration =
+        load_integration(&integration::edits::apply(&files, &edits))?.as_edited(Arc::new(files), edits);
     let url = |system: &str| (format!("env:SYNCLINE_{}_URL", system.to_uppercase()), sandbox.url(system));
     let secret =
         |source: &Arc<str>| (format!("env:SYNCLINE_{}_SECRET", source.to_uppercase()), SECRET.to_owned());
@@ -167,7 +197,7 @@ async fn start_node(settings: &Settings, files: &Files, sandbox: &Sandbox) -> Re
     known.extend(integration.sources.keys().map(secret));
     known.push(("env:SYNCLINE_NOTICE_KEY".to_owned(), SECRET.to_owned()));
     let known = move |name: &str| known.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone());
-    let mut deps = NodeDeps::of_machine(settings, integration).await?;
+    let mut deps = machine.with(integration);
     deps.lookup = ReferenceResolver(Arc::new(known));
-    Ok(Node::start(settings, deps).await?)
+    Ok(Box::pin(Node::start_on(port, settings, deps)).await?)
 }
