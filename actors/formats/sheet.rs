@@ -95,7 +95,7 @@ pub(crate) fn is_unicode(bytes: &[u8]) -> bool {
 }
 
 fn is_number(cell: &str) -> bool {
-    read_number(cell).is_some()
+    read_number(cell.trim_end_matches('%')).is_some()
 }
 
 fn is_address(cell: &str) -> bool {

@@ -76,6 +76,9 @@ pub(crate) fn read_currency(cell: &str) -> String {
 
 /// Returns the currencies that a name or a cell has as codes or symbols. `$` stands for too many.
 pub(crate) fn list_currencies(text: &str) -> BTreeSet<String> {
+    if text.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_alphabetic()) {
+        return BTreeSet::new();
+    }
     let upper = text.to_uppercase();
     let words = text.split(|letter: char| !letter.is_alphabetic()).filter(|word| word.len() == 3);
     // In small letters, most codes are ordinary words too.

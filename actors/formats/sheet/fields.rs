@@ -192,7 +192,11 @@ impl TableField {
                     || *name == fold_word(&self.name)
                     || self.aliases.split(' ').any(|alias| alias == name))
         };
-        if whole == fold_word(&self.name) { 2 } else { u8::from(is_usual(&whole) || is_usual(&bare)) }
+        if whole == fold_word(&self.name) || whole == fold_word(&self.label) {
+            2
+        } else {
+            u8::from(is_usual(&whole) || is_usual(&bare))
+        }
     }
 
     /// Returns true if one of `fields` has a column of this name.

@@ -31,11 +31,13 @@ impl TableNotation {
             return None;
         }
         let mut days = DayReader::new(None);
-        for cell in cells {
+        // A table has few different days.
+        for cell in cells.iter().collect::<BTreeSet<_>>() {
             days.learn(cell);
         }
         let read_as = |order, cell: &str| DayReader::new(Some(order)).read_any(cell).ok();
-        let read: Vec<_> = read.iter().copied().filter(|cell| is_day(cell)).collect();
+        let mut known = BTreeSet::new();
+        let read: Vec<_> = read.iter().copied().filter(|cell| known.insert(*cell) && is_day(cell)).collect();
         let measure = |order| {
             let days: BTreeSet<_> = read.iter().map(|cell| read_as(order, cell)).collect::<Option<_>>()?;
             Some(days.last()?.duration_since(*days.first()?))
@@ -67,7 +69,6 @@ impl TableNotation {
 
     /// Sets the decimal mark that `cells` show. Returns a question if one of them has two meanings.
     pub(crate) fn find_decimals(&mut self, choices: &TableChoices, cells: &[&str]) -> Option<TableQuestion> {
-        let numbers = || cells.iter().filter(|cell| read_number(cell).is_some());
         let find_mark = |cell: &&str| {
             let digits = cell.trim_end_matches(|last: char| !last.is_ascii_digit());
             let at = digits.rfind(['.', ','])?;
@@ -75,7 +76,11 @@ impl TableNotation {
             let is_decimal = digits.len() - at != 4 || digits[..at].contains(other);
             if digits[..at].contains(mark) { Some(other) } else { is_decimal.then_some(mark) }
         };
-        let marks: BTreeSet<char> = numbers().filter_map(find_mark).collect();
+        let mut marks = BTreeSet::<char>::new();
+        for cell in cells {
+            let new = find_mark(cell).filter(|mark| !marks.contains(mark) && read_number(cell).is_some());
+            marks.extend(new);
+        }
         let shown = marks.first().copied().filter(|_| marks.len() == 1);
         self.decimal_mark = find_chosen(choices, "decimals", &DECIMAL_MARKS).or(shown);
         let read_as = |cell: &str, mark| {
@@ -85,8 +90,12 @@ impl TableNotation {
                 .collect();
             read_amount(&digits, "KWD", Some(mark)).ok().map(|number| number.normalize())
         };
-        let cell =
-            numbers().find(|cell| self.decimal_mark.is_none() && read_as(cell, '.') != read_as(cell, ','))?;
+        let cell = cells.iter().find(|cell| {
+            self.decimal_mark.is_none()
+                && cell.contains(['.', ','])
+                && read_number(cell).is_some()
+                && read_as(cell, '.') != read_as(cell, ',')
+        })?;
         let answers = DECIMAL_MARKS.iter().filter_map(|(name, mark)| {
             let detail = format!("Decimals follow a {name}");
             Some(TableAnswer::new(

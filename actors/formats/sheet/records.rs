@@ -371,7 +371,7 @@ impl<'g> FieldGuess<'g> {
     fn to_view(&self) -> TableView {
         let mut view = self.sheet.to_view();
         for (place, column) in view.columns.iter_mut().enumerate() {
-            column.role = self.roles[place].map_or(IGNORED, |field| &field.name).to_owned();
+            self.roles[place].map_or(IGNORED, |field| &field.name).clone_into(&mut column.role);
             column.is_open = self.unsure.contains(&place);
         }
         view.roles = self.fields.iter().map(|field| (field.name.clone(), field.label.clone())).collect();

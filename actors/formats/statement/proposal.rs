@@ -19,12 +19,11 @@ use encoding_rs::{Encoding, WINDOWS_1252};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub(super) use self::columns::SampledTable;
+pub(super) use self::columns::{SampledTable, sample_rows};
 pub(super) use self::doubts::{LayoutDoubt, find_doubt};
 use self::guess::TableGuess;
 use super::layout::{BankLayout, ROLES, fold_word};
-use super::table::{is_same, sample_rows};
-use crate::BodyFormat;
+use super::normalize_account;
 use crate::sheet::view::merge_questions;
 use crate::sheet::{Sheet, TableChoices, TableView, list_filled};
 
@@ -118,13 +117,14 @@ impl LayoutProposal {
         proposal
     }
 
-    /// Puts it before the layouts that `format` has for the same account, or for tables that name their accounts.
+    /// Puts it before those of `layouts` that are for the same account, or for tables that name their accounts.
     #[doc(hidden)]
-    pub fn supersede(&mut self, format: &BodyFormat) {
+    pub fn supersede<'l>(&mut self, layouts: impl Iterator<Item = &'l BankLayout>) {
         let is_own = |layout: &&BankLayout| {
-            self.columns.contains_key("account") || is_same(&layout.account, &self.account)
+            self.columns.contains_key("account")
+                || normalize_account(&layout.account, "") == normalize_account(&self.account, "")
         };
-        let last = format.list_layouts().filter(is_own).map(|layout| layout.edition.max(1)).max();
+        let last = layouts.filter(is_own).map(|layout| layout.edition.max(1)).max();
         if let Some(last) = last.filter(|_| !self.is_settlement()) {
             self.set_key("edition", last.saturating_add(1).to_string());
         }

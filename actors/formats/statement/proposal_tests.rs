@@ -454,7 +454,7 @@ fn a_corrected_layout_goes_before_the_one_that_it_corrects() {
     let (mut proposal, mut format) =
         (examine(table.as_bytes(), &choices).0, BodyFormat::of(FormatKind::Statement));
     format.set_banks([load(&old).unwrap()].into());
-    proposal.supersede(&format);
+    proposal.supersede(format.list_layouts());
     assert_eq!(list_amounts(&read(&[&old, &proposal.to_yaml("old_2")], &table).unwrap()), BOTH);
 }
 

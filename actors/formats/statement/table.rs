@@ -13,16 +13,15 @@ use syncline_model::document::rows::Row;
 use self::balances::{BalancedRun, put_oldest_first, split_runs};
 use self::beginning::{TableBeginning, find_title_account};
 use self::grid::{get_cell, list_data_rows, name_columns, split_rows};
-use self::row::{EntryReader, TableEntry, is_summary};
+use self::row::{EntryReader, TableEntry};
 use super::layout::{BankLayout, BookingStatus, fold_word, list_shipped};
-use super::proposal::{LayoutDoubt, LayoutProposal, SampledTable, find_doubt};
+use super::proposal::{LayoutDoubt, LayoutProposal, SampledTable, find_doubt, sample_rows};
 use super::settlement::layout::{SettlementLayout, list_unmistakable};
 use super::{
     BankBalance, BankStatement, LINES_MAX, StatementError, StatementFile, StatementKind, join_texts,
     normalize_account, settlement,
 };
 use crate::FormatError;
-use crate::sheet::cells::is_day;
 use crate::sheet::{DELIMITERS, Sheet, TableChoices, list_filled};
 
 /// The rows and bytes within which the column names must be.
@@ -31,9 +30,6 @@ const TITLE_BYTES_MAX: usize = 64 << 10;
 
 /// Maximum number of places at which the balances of a file do not follow. One with more was filtered.
 const BREAKS_MAX: usize = 20;
-
-/// Maximum number of cells against which a layout is tested.
-const SAMPLED_CELLS_MAX: usize = 2_000_000;
 
 const PAYPAL_AS_BANK: &str = "this reads PayPal as a bank account. If your shop collects through PayPal, declare \
                               `{settlement: paypal, like: paypal}` in banks/paypal.yaml before you import its files";
@@ -62,16 +58,6 @@ fn find_header<'b, 'l>(
     })
 }
 
-/// Returns the rows below `header` that have a day, without those of balances and sums.
-pub(super) fn sample_rows(text: &str, delimiter: u8, header: &Row) -> Vec<Row> {
-    let is_entry = |row: &Row| {
-        let cells = || (0..row.cells.len()).map(|place| get_cell(row, place));
-        row.line > header.line && cells().any(is_day) && !cells().any(is_summary)
-    };
-    let rows = split_rows(text.as_bytes(), delimiter).map_while(Result::ok).filter(is_entry);
-    rows.take(LINES_MAX.min(SAMPLED_CELLS_MAX / header.cells.len().max(1))).collect()
-}
-
 /// Returns the error for a file that no layout fits, with a proposal if it is a table.
 fn explain_unknown(bytes: &[u8]) -> StatementError {
     let sheet = Sheet::read(bytes, &TableChoices::new(), &|_| false);
@@ -84,7 +70,7 @@ fn explain_unknown(bytes: &[u8]) -> StatementError {
     StatementError::UnknownLayout(Box::new(LayoutProposal::examine(&sheet, &TableChoices::new()).0))
 }
 
-pub(super) fn is_same(account: &str, other: &str) -> bool {
+fn is_same(account: &str, other: &str) -> bool {
     normalize_account(account, "") == normalize_account(other, "")
 }
 
@@ -197,7 +183,10 @@ pub(super) fn read(
     own.sort_by_key(|one| std::cmp::Reverse(one.edition));
     let recoded = recode(bytes, &own, providers_chosen());
     let text = recoded.as_deref().unwrap_or(text);
-    let (beginnings, nameless) = (split_beginnings(text), find_nameless(text));
+    let has_nameless =
+        own.iter().any(|one| one.width.is_some()) || providers_chosen().any(|one| one.width.is_some());
+    let (beginnings, nameless) =
+        (split_beginnings(text), has_nameless.then(|| find_nameless(text)).flatten());
     if let Some(file) = settlement::read(text, &beginnings, nameless.as_ref(), providers_chosen()) {
         return file;
     }

@@ -57,6 +57,8 @@ const LONG: &[&str] = &[
     "/v1/connectors/{name}/check",
     "/v1/statements",
     "/statements",
+    "/v1/imports",
+    "/import",
     "/v1/batches/{source}",
     "/v1/audit/export",
     "/v1/audit/check",

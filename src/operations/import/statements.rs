@@ -186,7 +186,7 @@ impl OperationsService {
             .chain((2..1000).map(|number| format!("{base}_{number}")))
             .find(is_free)
             .unwrap_or(base);
-        layout.supersede(format);
+        layout.supersede(format.list_layouts());
         let text = layout.to_yaml(&name);
         let result = self.ingress.upload_statements(who, &upload, Some(&text)).await?;
         let mut import = self.describe_upload(result, true).await;

@@ -267,7 +267,8 @@ impl<'g> TableGuess<'g> {
 
     /// Sets the columns of amounts, fees and balances, or asks for them.
     pub(super) fn find_amounts(&mut self) {
-        let is_chosen = self.find("amount").or_else(|| self.find("credit").and(self.find("debit"))).is_some();
+        let has = |role| self.find(role).is_some();
+        let is_chosen = has("amount") || (has("credit") && has("debit"));
         let mut shapes = self.list_shapes();
         let is_proven = self.narrow_shapes(&mut shapes);
         let is_swapped =

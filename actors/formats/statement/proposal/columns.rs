@@ -11,12 +11,20 @@ use syncline_model::money::find_decimals;
 
 use super::words::{REPAYMENT, is_party_or_text};
 use crate::sheet::cells::{DayReader, is_day, names_direction, read_currency, read_number};
-use crate::sheet::{get_cell, list_filled, name_columns, name_place};
+use crate::sheet::{get_cell, list_filled, name_columns, name_place, split_rows};
 use crate::shorten;
+use crate::statement::LINES_MAX;
 use crate::statement::layout::{BankLayout, ColumnRole, fold_cell, fold_word};
+use crate::statement::table::row::is_summary;
 
 /// Maximum number of different values in a column of directions.
 const DIRECTIONS_MAX: usize = 5;
+
+/// Maximum number of cells against which a layout is tested.
+const SAMPLED_CELLS_MAX: usize = 2_000_000;
+
+/// The filled cells by which a column is known to have days or texts.
+const JUDGED_CELLS_MAX: usize = 200;
 
 /// The rows whose texts are searched for words that show a direction.
 const WORDED_ROWS_MAX: usize = 2000;
@@ -104,6 +112,16 @@ pub(in crate::statement) struct SampledTable<'r> {
     balance: Option<usize>,
 }
 
+/// Returns the rows below `header` that have a day, without those of balances and sums.
+pub(in crate::statement) fn sample_rows(text: &str, delimiter: u8, header: &Row) -> Vec<Row> {
+    let is_entry = |row: &Row| {
+        let cells = || (0..row.cells.len()).map(|place| get_cell(row, place));
+        row.line > header.line && cells().any(is_day) && !cells().any(is_summary)
+    };
+    let rows = split_rows(text.as_bytes(), delimiter).map_while(Result::ok).filter(is_entry);
+    rows.take(LINES_MAX.min(SAMPLED_CELLS_MAX / header.cells.len().max(1))).collect()
+}
+
 /// Returns true for a word that means money out, and false for one that means money in.
 pub(super) fn find_side(word: &str) -> Option<bool> {
     SIDES.iter().find(|(credit, debit)| [*credit, *debit].contains(&word)).map(|(_, debit)| *debit == word)
@@ -111,14 +129,15 @@ pub(super) fn find_side(word: &str) -> Option<bool> {
 
 impl<'r> SampledColumn<'r> {
     fn new(place: usize, name: String, is_named: bool, cells: Vec<&'r str>) -> Self {
-        let mut numbers: Vec<_> = cells.iter().map(|cell| read_number(cell)).collect();
+        let filled = || cells.iter().filter(|cell| !matches!(**cell, "" | "-")).take(JUDGED_CELLS_MAX);
+        let has_days = filled().filter(|cell| is_day(cell)).count() * 2 > filled().count();
+        let is_text = filled().next().is_some() && !filled().any(|cell| read_number(cell).is_some());
+        let mut numbers: Vec<_> = cells.iter().filter(|_| !is_text).map(|cell| read_number(cell)).collect();
         let read = numbers.iter().flatten().count();
         if read * 2 < cells.iter().filter(|cell| !matches!(**cell, "" | "-")).count() {
             numbers.clear();
         }
         let is_used = is_named || cells.iter().any(|cell| !cell.is_empty());
-        let filled = || cells.iter().filter(|cell| !cell.is_empty());
-        let has_days = filled().filter(|cell| is_day(cell)).count() * 2 > filled().count();
         Self { place, folded: fold_word(&name), name, is_used, has_name: is_named, has_days, cells, numbers }
     }
 

@@ -182,8 +182,7 @@ impl<'g> TableGuess<'g> {
             &is_full,
             &|one| one.is_named(BOOKING_DAY),
             &|one| !one.is_named(VALUE_DAY),
-            // A day that every row has is that of the statement.
-            &|one| one.cells.iter().any(|cell| *cell != one.cells[0]),
+            &|one| !one.is_named(&["initial", "final", "period"]),
             // An id may look like a day, and a time says when the line was entered.
             &|one| one.list_filled().all(|cell| !cell.bytes().all(|byte| byte.is_ascii_digit())),
             &|one| one.list_filled().all(|cell| cell.len() <= "31 September".len()),

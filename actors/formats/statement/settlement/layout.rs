@@ -102,8 +102,8 @@ pub struct SettlementLayout {
     /// The folded names of each role's columns.
     pub(super) columns: BTreeMap<Column, Vec<String>>,
     /// The number of cells in each row, if the files have no column names.
-    pub(in crate::statement) width: Option<usize>,
-    pub(in crate::statement) encoding: Option<&'static Encoding>,
+    pub(crate) width: Option<usize>,
+    pub(crate) encoding: Option<&'static Encoding>,
     pub(super) dates: Option<DateOrder>,
     pub(super) decimal_mark: Option<char>,
     pub(super) statuses: BTreeMap<String, BookingStatus>,
@@ -186,7 +186,7 @@ impl SettlementLayout {
     }
 
     /// Returns true if a file with these folded column names has all that the amounts depend on.
-    pub(in crate::statement) fn fits(&self, names: &[String]) -> bool {
+    pub(crate) fn fits(&self, names: &[String]) -> bool {
         let is_optional =
             |role: &Column| matches!(role, Column::Id | Column::Account | Column::Fee | Column::Text);
         self.columns

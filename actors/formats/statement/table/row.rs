@@ -41,7 +41,7 @@ pub(super) struct EntryReader<'r> {
 }
 
 /// Returns true if a text is that of a balance or a sum, and nothing else.
-pub(super) fn is_summary(text: &str) -> bool {
+pub(in crate::statement) fn is_summary(text: &str) -> bool {
     text.len() < 30 && SUMMARIES.contains(&&*fold_word(text))
 }
 
