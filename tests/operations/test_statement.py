@@ -139,7 +139,7 @@ class Statement(unittest.TestCase):
             self.assertIn("would misread this one", answer(site, table)["notes"][0])
             self.assertEqual(list_amounts(answer(site, table, "", "--yes")), ["-238.00 EUR", "238.00 EUR"])
             wait_for_layout(site, table, "old_2")
-            wait_until(lambda: site.ask(f"entities/invoice/{invoices[1]}")["status"] == "paid", "the invoice to be paid")
+            wait_until(lambda: site.ask(f"entities/invoice/{invoices[1]}")["status"] == "settled", "the invoice to be paid")
 
             # The invoice that the refund names is still open.
             ordinary = f"{head}{day},Acme GmbH,{invoices[0]},200.00,EUR,K"
