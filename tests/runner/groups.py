@@ -180,7 +180,7 @@ GROUPS = {
     ),
     "real-setup": Group(
         "from an empty folder to paid invoices in Chromium, on Vendure and Tryton",
-        8,
+        10,
         ("python", "node", "browser"),
         {"real set-up": "scripts/systems tests/systems/real/setup_test.py"},
     ),
