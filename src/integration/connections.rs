@@ -113,7 +113,8 @@ impl std::fmt::Debug for PlannedValues {
 /// A text for the admin, which repeats no value.
 pub fn plan_change(
     fields: &[ConnectionField],
-    (former, machine): (&ReferenceValues, &dyn Fn(&str) -> Option<String>),
+    former: &ReferenceValues,
+    machine: &dyn Fn(&str) -> Option<String>,
     form: &ReferenceValues,
 ) -> Result<PlannedValues, String> {
     let mut plan = PlannedValues { all: ReferenceValues::new(), entered: Vec::new(), moved: Vec::new() };
@@ -199,7 +200,7 @@ mod tests {
         });
         let machine = to_values(machine);
         let look_up = |reference: &str| machine.get(reference).cloned();
-        plan_change(&fields, (&to_values(former), &look_up), &to_values(form)).map(|plan| plan.all)
+        plan_change(&fields, &to_values(former), &look_up, &to_values(form)).map(|plan| plan.all)
     }
 
     #[test]

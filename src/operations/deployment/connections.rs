@@ -162,7 +162,7 @@ impl OperationsService {
             ConnectionChange::Set(form) => {
                 let former = opened.remove(system).unwrap_or_default();
                 let plan =
-                    plan_change(found.1, (&former, &*context.machine), &form).map_err(Refusal::Malformed)?;
+                    plan_change(found.1, &former, &*context.machine, &form).map_err(Refusal::Malformed)?;
                 let words = describe_change(found.1, &former, &plan);
                 all.insert(system.to_owned(), self.seal_plan(system, &plan)?);
                 opened.insert(system.to_owned(), plan.all);

@@ -1,7 +1,7 @@
 //! Leads a node from the choice of its systems to its go-live. Each step is a deployment of files.
 
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::FutureExt as _;
 use syncline_actors::envelope::Envelope;
@@ -19,6 +19,7 @@ use syncline_integration::first_run::{self, SHIPPED};
 use syncline_integration::{Files, Integration, package};
 use syncline_model::money::MoneyAmount;
 use tokio::runtime::Handle;
+use tokio::time::Instant;
 
 use super::connection_test::clean_text;
 use super::run_blocking;

@@ -1,7 +1,7 @@
 //! Tries changed rows on waiting and recent orders before they are saved. The systems are only read, within their connectors' limits.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
@@ -13,6 +13,7 @@ use syncline_integration::review::find_scope;
 use syncline_integration::{Integration, edits};
 use syncline_outbox::DirectReadError;
 use tokio::runtime::Handle;
+use tokio::time::Instant;
 
 use super::run_blocking;
 use crate::finance::explain_read;

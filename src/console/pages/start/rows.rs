@@ -121,7 +121,7 @@ fn render_table(
 ) -> Html {
     let Some(column) = table.values.first() else { return html! {} };
     let find_choices = |row: &LookupRow| {
-        read.lists.get(&row.list).or((!column.choices.is_empty()).then_some(&column.choices))
+        read.lists.get(&row.list).or_else(|| (!column.choices.is_empty()).then_some(&column.choices))
     };
     let rows: Vec<_> = table.rows.iter().filter_map(|row| Some((row, find_choices(row)?))).collect();
     let is_asked = matches!(table.kind, LookupKind::Taxes | LookupKind::Accounts | LookupKind::Payments);
