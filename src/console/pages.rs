@@ -159,6 +159,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .layer(middleware::from_fn_with_state(state.clone(), failure::complete_error_page))
         .merge(evidence::upload_routes())
         .merge(import::upload_routes())
+        .merge(statements::upload_routes())
         .layer(middleware::from_fn_with_state(state.clone(), navigation::load_status))
         .layer(middleware::from_fn_with_state(state.clone(), names::apply))
         .layer(middleware::from_fn_with_state(state.limit_to_nobody(), titles::apply))

@@ -117,7 +117,8 @@ impl OperationsService {
         }
         let (file, _) = open_table(ask).await?;
         let (counts, is_statement) = run_aside(move || {
-            let sheet = Sheet::read(&file.content, &TableChoices::new(), &|_| false);
+            let is_name = |name: &str| fields.iter().any(|fields| TableField::is_name(fields, name));
+            let sheet = Sheet::read(&file.content, &TableChoices::new(), &is_name);
             let count =
                 |fields: &Vec<TableField>| sheet.count_names(&|name| TableField::is_name(fields, name));
             let is_own = |fields: &Vec<TableField>| TableField::are_named(fields, &sheet.list_names());

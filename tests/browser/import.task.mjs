@@ -65,7 +65,7 @@ await play({
     await inspect(page, 'imported');
     await checkWords(page);
     await waitForLayout(office, lines);
-    await office.waitFor(`invoice/${invoices[0].number}`, 'paid');
+    await office.waitFor(`invoice/${invoices[0].number}`, 'settled');
   },
 
   async 'the next table needs no question, and the bank page has the balance and the gap'({ office, page, money }) {
@@ -75,7 +75,7 @@ await play({
     await see(page, 'A statement between the last one and this one is missing');
     await button(page, 'Import 1 line').click();
     await row(page, 'Demo Bakery KG').getByRole('link', { name: 'Booked' }).waitFor();
-    await office.waitFor(`invoice/${invoices[1].number}`, 'paid');
+    await office.waitFor(`invoice/${invoices[1].number}`, 'settled');
     await navigate(page, 'Bank');
     await see(page, 'A statement is missing');
     await inspect(page, 'bank');
@@ -105,14 +105,21 @@ await play({
     await waitForLayout(office, lines);
   },
 
-  async 'a staff list takes the dates and numbers of a statement'({ office, page }) {
-    await uploadOther(page, [
+  async 'a staff list takes the dates and numbers of a statement'({ office, openAs }) {
+    const lines = [
       'Staff in January',
       '',
       'Employee ID;First name;Surname;Start date;End date;Salary (EUR);Team',
       'W1;Jörg;Muster;14 Mar 2020;;60.000,50;Sales',
       'W 2;Erika;Beispiel;1 Dec 2026;;48.000;Legal',
-    ]);
+    ];
+    const clerk = await openAs('anna');
+    await uploadOther(clerk, lines);
+    await row(clerk, 'Muster').getByText('Your rights do not allow it: employees and their accounts are for people operations').waitFor();
+    await checkWords(clerk);
+
+    const page = await openAs('admin');
+    await uploadOther(page, lines);
     await role(page, 'G').selectOption('Department');
     await row(page, 'Muster').getByText('Sales').waitFor();
     await row(page, 'Beispiel').getByText('Goes to the inbox').waitFor();

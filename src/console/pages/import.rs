@@ -29,9 +29,7 @@ pub(super) use self::outcome::name_account;
 
 /// Returns the routes, whose file is too large to be kept for an error page.
 pub(super) fn upload_routes() -> Router<ConsoleState> {
-    Router::new()
-        .route("/import", get(show).post(submit))
-        .route("/statements", get(super::statements::show).post(submit))
+    Router::new().route("/import", get(show).post(submit))
 }
 
 /// Renders the heading, with the step that the person is at.
@@ -145,7 +143,7 @@ fn render_check(
     HtmlPage::new(title, Some(visitor), &content)
 }
 
-async fn submit(
+pub(super) async fn submit(
     Decider(visitor): Decider,
     backend: Backend,
     headers: HeaderMap,

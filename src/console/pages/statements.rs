@@ -1,18 +1,25 @@
 //! The page Bank: each account with its last day, its balance and its statements, and the upload of the next.
 
+use axum::Router;
+use axum::routing::get;
 use maud::{Html, html};
 use syncline_api::{BankAccount, ImportKind, ImportedStatement};
 
 use super::icons::icon;
-use super::import::{name_account, render_upload};
+use super::import::{name_account, render_upload, submit};
 use super::inbox::format::format_number;
 use super::layout::{ErrorPage, HtmlPage};
 use super::locale::Locale;
 use super::visitor::Visitor;
 use super::words::{entity_path, render_minute};
-use crate::Backend;
 use crate::finance::find_imports;
 use crate::operations::to_problem;
+use crate::{Backend, ConsoleState};
+
+/// Returns the routes. Uploads to the page's own address go to the importer.
+pub(super) fn upload_routes() -> Router<ConsoleState> {
+    Router::new().route("/statements", get(show).post(submit))
+}
 
 fn render_statement(ImportedStatement { at, summary }: &ImportedStatement) -> Html {
     let locale = Locale::current();
@@ -80,7 +87,7 @@ fn render_account(account: &BankAccount) -> Html {
     }
 }
 
-pub(super) async fn show(visitor: Visitor, backend: Backend) -> Result<HtmlPage, ErrorPage> {
+async fn show(visitor: Visitor, backend: Backend) -> Result<HtmlPage, ErrorPage> {
     let imports = find_imports(&backend)?;
     let (accounts, mut targets) =
         (imports.list_bank_accounts().await.map_err(to_problem)?, imports.list_import_targets());

@@ -100,22 +100,24 @@ impl Ingress {
         request.store_steps(pieces.len(), request.plan_pieces(pieces), &ids).await
     }
 
-    /// Returns the fates that the source's rules would give the pieces, and stores nothing. Their entities are not asked.
-    pub(crate) fn try_feed(
+    /// Returns the fates that the source's rules and the sender's rights would give the pieces, and stores nothing. Their entities are not asked.
+    pub(crate) async fn try_feed(
         &self,
         receiver: &SourceReceiver,
         sender: FeedSender<'_>,
         pieces: &[FeedItem],
         class: ServiceClass,
-    ) -> Fates {
+    ) -> Result<Fates, String> {
         let no_headers = HeaderMap::new();
         let request = self.build_request(receiver, sender, (&no_headers, BodyFormat::json()), class);
+        let request = VerifiedRequest { stage: IntakeStage::Probing, ..request };
         let mut fates = vec![(Fate::Ignored, None); pieces.len()];
-        for (place, _, step) in
-            (VerifiedRequest { stage: IntakeStage::Probing, ..request }).plan_pieces(pieces)
-        {
+        for (place, _, step) in request.plan_pieces(pieces) {
             let fate = match step {
-                IngressStep::Deliver(..) => (Fate::Accepted, None),
+                IngressStep::Deliver(message, _) => {
+                    let denial = request.find_denial(&message).await.map_err(|error| error.to_string())?;
+                    (if denial.is_some() { Fate::Refused } else { Fate::Accepted }, denial)
+                }
                 IngressStep::Keep(kept) => (Fate::Quarantined, Some(kept.reason.to_string())),
                 IngressStep::Ignore => continue,
             };
@@ -123,7 +125,7 @@ impl Ingress {
                 fates[place] = fate;
             }
         }
-        fates
+        Ok(fates)
     }
 
     /// Returns a request for messages that did not arrive by HTTP.

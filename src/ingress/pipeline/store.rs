@@ -170,7 +170,7 @@ impl VerifiedRequest<'_> {
     }
 
     /// Returns why the person who uploaded a message may not send it, if the rights forbid it.
-    async fn find_denial(&self, message: &Envelope) -> Result<Option<String>, DeliverError> {
+    pub(super) async fn find_denial(&self, message: &Envelope) -> Result<Option<String>, DeliverError> {
         let Some(who) = self.by else { return Ok(None) };
         let name = message.body.name();
         match self.ingress.rights.check(who, ActionKind::Send, name, Some(&message.subject)).await {

@@ -96,8 +96,10 @@ impl ShownChoices {
         }
         for (key, shown) in &self.values {
             // A box that is not ticked is not sent.
-            let sent =
-                fields.get(&name_field(key)).map(|sent| sent.trim()).or((key == "names").then_some("no"));
+            let sent = fields
+                .get(&name_field(key))
+                .map(|sent| sent.trim())
+                .or_else(|| (key == "names").then_some("no"));
             changes.extend(sent.filter(|sent| sent != shown).map(|sent| (key.clone(), sent.to_owned())));
         }
         changes.extend(fields.get("layout").map(|layout| ("layout".to_owned(), layout.clone())));

@@ -3,12 +3,13 @@
 use maud::{Html, html};
 use syncline_api::{ImportKind, ImportStage, ImportedRow, LineFate, ReportedLine, TableImport};
 
+use crate::pages::calendar::{find_month, shorten_day};
 use crate::pages::inbox::format::{capitalize, format_count, format_number};
 use crate::pages::locale::{Locale, localize};
 use crate::pages::words::entity_path;
 
 /// Advice for those who edit files, from its beginning on, and what the page says instead.
-const ADVICE: [(&str, &str); 8] = [
+const ADVICE: [(&str, &str); 9] = [
     (": declare `dates`", ": choose “Other columns or account”, and say which"),
     (", or declare `decimals`", ", or choose how amounts are written"),
     (": declare one in banks/", ": import it as a file of its own"),
@@ -17,10 +18,16 @@ const ADVICE: [(&str, &str); 8] = [
     (": name the right one as `encoding`", ""),
     (", declare `{settlement:", ", ask an engineer to set it up as a provider before you import its files"),
     ("; retry it if", ""),
+    ("; to import files instead", ", so they cannot be imported from a file"),
 ];
 
 /// Returns a reader's message as a sentence for the page.
 pub(super) fn to_sentence(message: &str) -> String {
+    if let Some((_, denial)) = message.split_once("` may not ") {
+        // The rule's condition is an expression, so only its name is shown.
+        let rule = denial.split_once(": rule ").and_then(|(_, rule)| rule.split(['“', '”']).nth(1));
+        return format!("Your rights do not allow it{}.", rule.map_or_default(|rule| format!(": {rule}")));
+    }
     let advised = ADVICE
         .iter()
         .find_map(|(advice, instead)| Some(format!("{}{instead}", message.split_once(advice)?.0)));
@@ -35,6 +42,24 @@ pub(super) fn to_sentence(message: &str) -> String {
         .map(|(place, part)| if place % 2 == 1 { format!("“{part}”") } else { part.to_owned() })
         .collect();
     format!("{}.", capitalize(&localize(quoted.trim_end_matches('.'))))
+}
+
+/// Writes `2027-01-04` as `4 Jan 2027`, in which a swapped day and month show at once.
+pub(super) fn name_day(text: &str) -> String {
+    let is_day =
+        text.len() == 10 && text.split('-').map(str::len).eq([4, 2, 2]) && find_month(text).is_some();
+    if is_day { format!("{} {}", shorten_day(text), &text[..4]) } else { text.to_owned() }
+}
+
+/// Returns why a source does not take a row. Its rules are sentences, but other mistakes quote its expressions.
+fn describe_row(why: &str) -> String {
+    match why.split_once(" cannot be mapped: ") {
+        Some((_, rule)) if rule.contains("body.") || rule.contains("`map") => {
+            "Its cells do not fit what is expected.".to_owned()
+        }
+        Some((_, rule)) => to_sentence(&rule.replace('_', " ")),
+        None => to_sentence(why),
+    }
 }
 
 /// Renders an amount with its sign.
@@ -80,7 +105,7 @@ fn render_line(line: &ReportedLine, kind: ImportKind, is_stored: bool) -> Html {
     };
     html! {
         tr {
-            td { (Locale::current().format_day(&line.date)) }
+            td { (name_day(&line.date)) }
             th.wraps scope="row" {
                 @if line.name.is_empty() && line.text.is_empty() { span.quiet { "No text" } }
                 @else if line.name.is_empty() { (line.text) }
@@ -106,20 +131,14 @@ fn render_row(row: &ImportedRow, width: usize, is_stored: bool) -> Html {
         _ if row.why.is_empty() => "Will be imported",
         _ => "Will be changed",
     };
-    // A source's rule follows the place in its file at which it is written.
-    let why = row
-        .why
-        .rsplit_once("requires that ")
-        .or_else(|| row.why.rsplit_once("require: "))
-        .map_or(&*row.why, |(_, rule)| rule);
     html! {
         tr {
             th scope="row" { (row.line) }
             td.wraps colspan=[row.cells.is_empty().then_some(width + 1)] {
                 span.is-warn[row.fate <= LineFate::Held] { (result) }
-                @if !why.is_empty() { small { (to_sentence(why)) } }
+                @if !row.why.is_empty() { small { (describe_row(&row.why)) } }
             }
-            @for cell in &row.cells { td { (Locale::current().format_day(cell)) } }
+            @for cell in &row.cells { td { (name_day(cell)) } }
         }
     }
 }

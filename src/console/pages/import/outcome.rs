@@ -4,7 +4,7 @@ use maud::{Html, html};
 use syncline_api::{AccountSummary, BankAccount, ImportKind, ImportStage, LineFate, TableImport};
 
 use super::form::{ACCOUNT, ShownChoices};
-use super::lines::format_signed;
+use super::lines::{format_signed, name_day};
 use crate::pages::icons::icon;
 use crate::pages::inbox::format::{format_count, format_number};
 use crate::pages::locale::Locale;
@@ -87,13 +87,13 @@ fn render_account(one: &AccountSummary, accounts: &[BankAccount], is_alone: bool
             div { dt { "Money out, " (format_count(one.paid.0, "line")) } dd.big { (money(&one.paid.1)) } }
         }
         dl.pairs {
-            @if let Some((day, balance)) = last { div { dt { "Last statement, " (locale.format_day(day)) } dd.num { (money(balance)) } } }
+            @if let Some((day, balance)) = last { div { dt { "Last statement, " (name_day(day)) } dd.num { (money(balance)) } } }
             @if let Some((opening, _)) = one.balances.as_ref().filter(|_| last.is_none() || has_gap) {
                 div { dt { "Before these lines" } dd.num { (money(opening)) } }
             }
             div { dt { "Change" } dd.num { (format_signed(&one.change, &one.currency)) } }
             @if let Some((_, closing)) = &one.balances {
-                div.sum { dt { "The bank's balance on " (locale.format_day(&one.last_day)) } dd.num { (money(closing)) } }
+                div.sum { dt { "Balance on " (name_day(&one.last_day)) } dd.num { (money(closing)) } }
             }
         }
     }
@@ -119,7 +119,7 @@ fn judge_balances(
 fn render_counts(import: &TableImport) -> Html {
     let is_stored = import.stage == ImportStage::Imported;
     let name = |fate| match fate {
-        LineFate::Refused => "Cannot be read",
+        LineFate::Refused => "Left out",
         LineFate::Held => "For the inbox",
         LineFate::UnderWay if !is_stored && import.fields.is_empty() => "New",
         LineFate::UnderWay if !is_stored => "To import",
@@ -164,7 +164,7 @@ pub(super) fn render_totals(
                     @if !proof.is_empty() { div.note.good { (icon("done")) p { (proof) } } }
                 }
                 @if refused > 0 && count > 0 {
-                    p.note.bad { (format_count(refused, "part")) " of the file cannot be read, and would be left out." }
+                    p.note.bad { (format_count(refused, "part")) " of the file would be left out." }
                 }
                 @if let Some(account) = &import.account {
                     label.field {
@@ -206,7 +206,7 @@ pub(super) fn render_result(import: &TableImport) -> Html {
                         }
                     }
                 } @else {
-                    @if refused > 0 { p.note.bad role="alert" { (format_count(refused, "part")) " of the file could not be read. Correct it, and import the file again." } }
+                    @if refused > 0 { p.note.bad role="alert" { (format_count(refused, "part")) " of the file could not be imported. Deal with the reason, and import the file again." } }
                     @else { p.note.good role="status" { (icon("done")) "Saved in the audit trail with your name." } }
                     (render_counts(import))
                 }

@@ -94,12 +94,11 @@ impl Ingress {
             }
             let fates = if is_preview {
                 tokio::task::yield_now().await;
-                self.try_feed(receiver, sender, &pieces, class)
+                Box::pin(self.try_feed(receiver, sender, &pieces, class)).await
             } else {
-                let fed = Box::pin(self.feed(receiver, sender, &pieces, class)).await;
-                fed.map_err(|what| Refusal::Busy { what, retry_after: 1 })?
+                Box::pin(self.feed(receiver, sender, &pieces, class)).await
             };
-            let mut fates = fates.into_iter();
+            let mut fates = fates.map_err(|what| Refusal::Busy { what, retry_after: 1 })?.into_iter();
             results.extend(faults.into_iter().map(|fault| {
                 let (fate, why) = fault.map_or_else(
                     || fates.next().expect("each piece has a fate"),
