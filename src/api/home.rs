@@ -1,5 +1,6 @@
 //! The figures of the home page. None of them reads records, so their cost does not grow with the store.
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use async_trait::async_trait;
@@ -26,11 +27,26 @@ pub struct FlowChoice {
     pub title: String,
 }
 
+/// The words for those milestones of a process whose names would mislead, by name.
+#[derive(Debug, Clone, Default)]
+pub struct MilestoneWords(pub BTreeMap<String, String>);
+
+impl MilestoneWords {
+    /// Returns the words for a milestone, or for the successful end.
+    pub fn name(&self, milestone: &str) -> String {
+        let plain =
+            || if milestone.is_empty() { "completed".to_owned() } else { milestone.replace('_', " ") };
+        self.0.get(milestone).cloned().unwrap_or_else(plain)
+    }
+}
+
 /// How the records of a process have fared. A milestone without a name is the successful end.
 #[derive(Debug, Clone, Default)]
 pub struct ProcessOutcomes {
     /// The name of the process.
     pub process: String,
+    /// The words for its milestones.
+    pub words: MilestoneWords,
     /// The records that began today.
     pub begun_today: u64,
     /// The milestones in order, up to the goal.
@@ -155,6 +171,8 @@ pub struct CountedRecords {
     pub next: Option<String>,
     /// Number of records whose history is deleted, so that nothing tells whether they were counted.
     pub unknown: u64,
+    /// The words for the milestones of their process.
+    pub words: MilestoneWords,
 }
 
 /// The state of the close that is due.

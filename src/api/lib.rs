@@ -142,7 +142,7 @@ pub use form::{
 #[doc(hidden)]
 pub use home::{
     CloseProgress, CountedFigure, CountedQuery, CountedRecords, DayOutcome, FlowChoice, FlowMilestone,
-    OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, StopCause, TimeBand,
+    MilestoneWords, OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, StopCause, TimeBand,
 };
 #[doc(hidden)]
 pub use import::{

@@ -11,7 +11,7 @@ use syncline_actors::process::{BUILTIN, Process};
 use syncline_actors::time::Timestamp;
 use syncline_api::{
     CloseProgress, ClusterLoad, CountedQuery, CountedRecords, DayOutcome, FlowChoice, FlowMilestone,
-    OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, Refusal, StopCause, TimeBand,
+    MilestoneWords, OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, Refusal, StopCause, TimeBand,
 };
 
 use super::figures::describe_cause;
@@ -83,7 +83,9 @@ impl OperateOverview for OperationsService {
     }
 
     async fn list_counted(&self, query: &CountedQuery) -> Result<CountedRecords, Refusal> {
-        self.find_counted(query).await
+        let words =
+            self.host().catalog().newest(&query.process).map_or_default(|process| list_words(process));
+        Ok(CountedRecords { words, ..self.find_counted(query).await? })
     }
 
     async fn load_close_progress(&self) -> Result<Option<CloseProgress>, Refusal> {
@@ -105,6 +107,13 @@ fn list_days(now: Timestamp, count: usize) -> Vec<String> {
 
 fn is_order(process: &Process) -> bool {
     **process.alias.as_ref().unwrap_or(&process.name) == *ORDER
+}
+
+/// An order of the packages reaches `paid` only when it has left the warehouse too, and most shops are paid before that.
+fn list_words(process: &Process) -> MilestoneWords {
+    let paid = (is_order(process) && process.rules.is_some())
+        .then(|| ("paid".to_owned(), "paid and shipped".to_owned()));
+    MilestoneWords(paid.into_iter().collect())
 }
 
 /// Returns true if the records of a process have a way to go, which people may want to follow.
@@ -208,6 +217,7 @@ fn compute_outcomes(process: &Process, days: &[CountedDay<'_>]) -> ProcessOutcom
     causes.sort_by_key(|cause| Reverse(cause.count));
     ProcessOutcomes {
         process: process.name.to_string(),
+        words: list_words(process),
         begun_today,
         flow: list_stages(process, goal).into_iter().map(to_stage).collect(),
         goal: goal.to_owned(),

@@ -117,8 +117,8 @@ async fn each_figure_leads_to_the_records_that_it_counts() {
         (">3<span class=\"unseen\"> moved", &["HELPED", "HOME", "MOVING"]),
         // Yesterday's parcel has come home today, and is none of today's.
         (">2<span class=\"unseen\"> completed", &["HELPED", "HOME"]),
-        ("1 not moved", &["STUCK"]),
-        ("1 not completed", &["MOVING"]),
+        ("1 not yet moved", &["STUCK"]),
+        ("1 not yet completed", &["MOVING"]),
         (">5 parcels<", &["HELPED", "HOME", "MOVING", "STUCK", "YESTERDAY"]),
         (">66.6 %</a>", &["HOME", "YESTERDAY"]),
         ("1 needed a person", &["HELPED"]),

@@ -1,7 +1,7 @@
 //! The records behind a figure of the home page, and the links to them.
 
 use maud::html;
-use syncline_api::{CountedFigure, CountedQuery, DayRange, ProcessOutcomes};
+use syncline_api::{CountedFigure, CountedQuery, DayRange, MilestoneWords, ProcessOutcomes};
 use syncline_base::problem::HttpProblem;
 
 use crate::Backend;
@@ -21,11 +21,6 @@ use crate::pages::words::{encode, entity_path, render_minute, to_words};
 const ROWS: usize = 50;
 
 const PARAMETERS: &str = "process, from, to, figure, of, last, at_least, below, after";
-
-/// Returns the word for a milestone, or for the successful end.
-pub(super) fn name_milestone(name: &str) -> String {
-    if name.is_empty() { "completed".to_owned() } else { name.replace('_', " ") }
-}
 
 /// Returns the address of the records that a figure has counted today.
 pub(super) fn link_today(outcomes: &ProcessOutcomes, figure: &CountedFigure) -> String {
@@ -97,13 +92,14 @@ fn take_query(mut params: QueryParams) -> Result<CountedQuery, HttpProblem> {
     Ok(CountedQuery { process, days, figure, after, limit: ROWS })
 }
 
-fn describe(figure: &CountedFigure) -> String {
+fn describe(figure: &CountedFigure, words: &MilestoneWords) -> String {
+    let name_milestone = |name: &str| words.name(name);
     match figure {
         CountedFigure::Begun => "received".to_owned(),
-        CountedFigure::Reached(milestone) => format!("received and {}", name_milestone(milestone)),
+        CountedFigure::Reached(milestone) => format!("received, and {}", name_milestone(milestone)),
         CountedFigure::Short(last, next) => {
             format!(
-                "{} and not {}",
+                "{}, but not yet {}",
                 last.as_deref().map_or_else(|| "received".to_owned(), name_milestone),
                 name_milestone(next)
             )
@@ -141,7 +137,7 @@ pub(super) async fn show(
     let (shown, CountedQuery { process, days, figure, .. }) = (ColumnSet::of(&rows, true), &query);
     let names =
         load_names(&backend, rows.iter().map(|(record, _)| record.id.clone()).collect::<Vec<_>>()).await;
-    let title = format!("{} {}", capitalize(&pluralize(process)), describe(figure));
+    let title = format!("{} {}", capitalize(&pluralize(process)), describe(figure, &found.words));
     let content = html! {
         nav.crumbs aria-label="Breadcrumb" { a href={ "/?process=" (encode(process)) } { "Home" } span { "/" } (capitalize(&pluralize(process))) }
         h1 { (title) }

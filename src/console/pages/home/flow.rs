@@ -3,7 +3,7 @@
 use maud::{Html, html};
 use syncline_api::{CountedFigure, ProcessOutcomes};
 
-use super::counted::{link_today, name_milestone};
+use super::counted::link_today;
 use crate::pages::charts::{divide, draw_meter, to_float, to_percent};
 use crate::pages::icons::icon;
 use crate::pages::inbox::format::{capitalize, format_number, pluralize};
@@ -53,7 +53,7 @@ pub(super) fn render_card(outcomes: &ProcessOutcomes) -> Html {
 
 fn render_stage(outcomes: &ProcessOutcomes, before: Option<&FlowStage<'_>>, stage: &FlowStage<'_>) -> Html {
     let figure = stage.milestone.map_or(CountedFigure::Begun, |name| CountedFigure::Reached(name.to_owned()));
-    let name = stage.milestone.map_or_else(|| "received".to_owned(), name_milestone);
+    let name = stage.milestone.map_or_else(|| "received".to_owned(), |name| outcomes.words.name(name));
     let picture = match stage.milestone {
         None => "inbox",
         Some("booked") => "order",
@@ -73,7 +73,7 @@ fn render_stage(outcomes: &ProcessOutcomes, before: Option<&FlowStage<'_>>, stag
             (draw_meter(share, "t3"))
             @if let Some((before, next)) = before.zip(stage.milestone).filter(|(before, _)| before.count > stage.count) {
                 @let short = CountedFigure::Short(before.milestone.map(str::to_owned), next.to_owned());
-                p.aside { a href=(link_today(outcomes, &short)) { strong { (format_number(before.count - stage.count)) " not " (name) } } }
+                p.aside { a href=(link_today(outcomes, &short)) { strong { (format_number(before.count - stage.count)) " not yet " (name) } } }
             }
         }
     }

@@ -3,7 +3,7 @@
 use maud::{Html, html};
 use syncline_api::{CountedFigure, DayOutcome, FlowMilestone, OutcomeTotals, ProcessOutcomes, TimeBand};
 
-use super::counted::{link_period, name_milestone};
+use super::counted::link_period;
 use crate::pages::board::format_duration;
 use crate::pages::calendar::shorten_day;
 use crate::pages::charts::{Plot, PlotPoint, divide, draw_meter, round_up, to_float};
@@ -32,7 +32,7 @@ pub(super) fn render_cards(outcomes: &ProcessOutcomes) -> Html {
         div.trio {
             section.card { header { h3 { "Went through untouched" } } div.body { (render_untouched(outcomes)) } }
             section.card { header { h3 { (capitalize(&to_words(&outcomes.process))) " fallout" } } div.body { (render_stops(outcomes)) } }
-            section.card { header { h3 { "From received to " (name_milestone(&outcomes.timed)) } } div.body { (render_times(outcomes)) } }
+            section.card { header { h3 { "From received to " (outcomes.words.name(&outcomes.timed)) } } div.body { (render_times(outcomes)) } }
         }
     }
 }
@@ -61,7 +61,7 @@ fn render_points(now: f64, before: Option<f64>, is_rise_good: bool) -> Html {
 }
 
 fn render_untouched(outcomes: &ProcessOutcomes) -> Html {
-    let (now, goal) = (&outcomes.now, name_milestone(&outcomes.goal));
+    let (now, goal) = (&outcomes.now, outcomes.words.name(&outcomes.goal));
     let Some(share) = divide(now.untouched, now.done) else {
         return html! { p.quiet { "None is " (goal) " yet." } };
     };
@@ -95,7 +95,7 @@ fn draw_milestones(outcomes: &ProcessOutcomes) -> Html {
     let ticks: Vec<(f64, String)> = (0..)
         .zip(&bars)
         .map(|(place, (one, _))| {
-            ((to_float(place) + 0.5) * room, format!("Until {}", name_milestone(&one.name)))
+            ((to_float(place) + 0.5) * room, capitalize(&outcomes.words.name(&one.name)))
         })
         .collect();
     let marks = html! {
@@ -193,7 +193,7 @@ fn name_band(band: &TimeBand) -> String {
 fn render_times(outcomes: &ProcessOutcomes) -> Html {
     let (now, all) = (&outcomes.now, outcomes.bands.iter().map(|band| band.count).sum::<u64>());
     let Some((median, slow)) = now.median_ms.zip(now.slow_ms) else {
-        return html! { p.quiet { "None is " (name_milestone(&outcomes.timed)) " yet." } };
+        return html! { p.quiet { "None is " (outcomes.words.name(&outcomes.timed)) " yet." } };
     };
     let shares: Vec<f64> =
         outcomes.bands.iter().map(|band| 100.0 * divide(band.count, all).unwrap_or(0.0)).collect();
