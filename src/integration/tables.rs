@@ -82,7 +82,7 @@ fn count_keys(table: &Table) -> usize {
             seen.insert(columns.iter().map(|column| table.get_cell(row, column)).collect::<Vec<_>>())
         })
     };
-    (2..table.columns().len()).find(is_unique).unwrap_or(table.columns().len())
+    (2..table.columns().len()).find(is_unique).unwrap_or_else(|| table.columns().len())
 }
 
 /// Returns the connectors whose files name a table; else the ERPs, or all if there is none.
@@ -367,9 +367,9 @@ impl TableCatalog {
 impl TableOutline {
     fn to_undo(&self, edit: &ConsoleEdit, rows: &BTreeMap<RowCells, RowCells>) -> Option<RowChange> {
         let (mut cells, former) = (self.to_key(&edit.key), edits::read_former(edit));
-        let is_as_left = rows.get(&cells).map_or(edits::is_removal(edit), |row| {
-            !edits::is_removal(edit)
-                && edit.cells.iter().all(|(name, cell)| fold_cell(get(row, name)) == fold_cell(cell))
+        let was_removed = edits::is_removal(edit);
+        let is_as_left = rows.get(&cells).map_or(was_removed, |row| {
+            !was_removed && edit.cells.iter().all(|(name, cell)| fold_cell(get(row, name)) == fold_cell(cell))
         });
         let is_removed = former.is_none();
         cells.extend(former.unwrap_or_default());

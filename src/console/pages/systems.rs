@@ -7,8 +7,8 @@ use axum::response::Redirect;
 use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{
-    ApiEndInfo, ConnectorInfo, DailyBudgetInfo, LookupKind, PauseRequest, PermissionRequest, PollState,
-    Principal, SignInStatus, SourceDetails, SystemStatus,
+    ApiEndInfo, ConnectorInfo, DailyBudgetInfo, LookupKind, OperateFinance, OperateTables, PauseRequest,
+    PermissionRequest, PollState, Principal, SignInStatus, SourceDetails, SystemStatus,
 };
 use syncline_base::config::Role;
 use syncline_base::problem::HttpProblem;
@@ -131,8 +131,8 @@ pub(super) async fn find_rights(
 
 /// Returns a system's icon, and what it is to the company.
 pub(super) fn describe_purpose(backend: &Backend, connector: &str) -> (&'static str, &'static str) {
-    let tables = backend.operate.tables().map_or_default(|tables| tables.list_tables());
-    let shops = backend.operate.finance().map_or_default(|finance| finance.list_fetchable_sources());
+    let tables = backend.operate.tables().map_or_default(OperateTables::list_tables);
+    let shops = backend.operate.finance().map_or_default(OperateFinance::list_fetchable_sources);
     if tables
         .iter()
         .any(|table| table.kind == LookupKind::Products && table.systems.iter().any(|own| own == connector))
@@ -270,7 +270,7 @@ fn render_item<'s>(
 ) -> Html {
     let connector = &system.connector;
     let (picture, purpose) = describe_purpose(backend, &connector.name);
-    let mut tables = backend.operate.tables().map_or_default(|tables| tables.list_tables());
+    let mut tables = backend.operate.tables().map_or_default(OperateTables::list_tables);
     tables.retain(|table| table.systems.contains(&connector.name));
     tables.sort_by_key(|table| table.kind);
     let titles: Vec<_> = tables.iter().map(|table| table.title.to_lowercase()).collect();

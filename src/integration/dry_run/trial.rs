@@ -28,9 +28,12 @@ const ANSWERS: [&str; 3] = ["customer.lookup", "debtor.found", "credit.judged"];
 /// The ending of a tried order's key and number.
 const MARK: &str = "-T";
 
-/// Makes a request that only reads, and blocks meanwhile. Returns its result or its refusal; else the reason why it has neither.
+/// The result or the refusal of a request; else the reason why it has neither.
+type NodeAnswer = Result<Result<Value, String>, String>;
+
+/// Makes a request that only reads, and blocks meanwhile.
 #[derive(Clone, Copy)]
-pub struct NodeReader<'a>(pub &'a (dyn Fn(&StepCall) -> Result<Result<Value, String>, String> + Sync));
+pub struct NodeReader<'a>(pub &'a (dyn Fn(&StepCall) -> NodeAnswer + Sync));
 
 impl std::fmt::Debug for NodeReader<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

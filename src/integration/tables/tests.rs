@@ -82,7 +82,9 @@ impl EditedTables {
             TableQuery { system: "erp".to_owned(), draft, ..TableQuery::default() },
             WaitingRecords::default(),
         );
-        summaries.iter().for_each(|summary| waiting.add(summary));
+        for summary in summaries {
+            waiting.add(summary);
+        }
         let mut all = self.catalog.arrange(&query, (&self.to_edited(), &self.saved), &waiting).unwrap();
         for row in all.tables.iter().flat_map(|table| &table.rows).filter(|row| !row.list.is_empty()) {
             let labels: &[&str] = match &*row.list {

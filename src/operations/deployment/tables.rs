@@ -169,7 +169,9 @@ impl OperationsService {
                 for system in systems {
                     match self.read_list(system, &text, (kept_for, PAGE_WAIT)).await.1 {
                         Ok(Some(offer)) => {
-                            offer.choices.iter().for_each(|choice| _ = values.remove(&*choice.value))
+                            for choice in &offer.choices {
+                                values.remove(&*choice.value);
+                            }
                         }
                         Ok(None) | Err(_) => values.clear(),
                     }

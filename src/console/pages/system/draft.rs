@@ -62,7 +62,7 @@ impl RowDraft {
 
     pub(super) fn merge(&mut self, later: &Self) {
         later.rows.iter().for_each(|(id, wish)| self.set(id.clone(), wish.clone()));
-        self.undone = later.undone.clone().or(self.undone.take());
+        self.undone = later.undone.clone().or_else(|| self.undone.take());
     }
 
     /// Returns a draft for each row.
