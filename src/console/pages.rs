@@ -25,6 +25,7 @@ mod drift;
 mod entity;
 pub(crate) mod evidence;
 mod exceptions;
+mod facts;
 mod failure;
 mod figures;
 mod home;
@@ -67,7 +68,7 @@ use std::collections::BTreeSet;
 
 use axum::Router;
 use axum::extract::rejection::PathRejection;
-use axum::extract::{Form, Path};
+use axum::extract::{Form, Path, Request};
 use axum::http::header;
 use axum::middleware;
 use axum::response::{IntoResponse, Redirect, Response};
@@ -161,13 +162,18 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(import::upload_routes())
         .merge(statements::upload_routes())
         .layer(middleware::from_fn_with_state(state.clone(), navigation::load_status))
-        .layer(middleware::from_fn_with_state(state.clone(), names::apply))
+        .layer(middleware::from_fn_with_state(state.clone(), write_names))
         .layer(middleware::from_fn_with_state(state.limit_to_nobody(), titles::apply))
         .layer(middleware::from_fn(locale::apply))
         // Outside `prolong`: a page that is left open keeps nobody signed in.
         .layer(middleware::from_fn_with_state(state.clone(), live::stream))
         .route("/console.css", get(serve_style))
         .route("/console.js", get(serve_script))
+}
+
+/// Middleware that calls the records on a page by their names, as far as the visitor may see them.
+async fn write_names(backend: Backend, request: Request, next: middleware::Next) -> Response {
+    names::write_names(&*backend.operate, next.run(request).await).await
 }
 
 async fn download_file(_: Visitor, backend: Backend, path: FilePath) -> Result<impl IntoResponse, ErrorPage> {
@@ -223,7 +229,7 @@ async fn show_exception(
     let open = open.ok_or_else(|| HttpProblem::not_found(DEALT_WITH))?;
     let offer =
         row_offer::render_offers(&*backend.operate, (&visitor.who, visitor.may_decide), Some(open), "").await;
-    let facts = entity::render_facts(&visitor, &backend, &id).await;
+    let facts = facts::render_facts(&*backend.operate, visitor.who.1.role, &id).await;
     let content = inbox::render_exception_page(
         (&entity, &facts),
         (open, &offer),
@@ -260,7 +266,7 @@ async fn take_choice(
         },
     };
     let open = open.ok_or_else(|| HttpProblem::not_found(DEALT_WITH))?;
-    let facts = entity::render_facts(&visitor, &backend, &entity).await;
+    let facts = facts::render_facts(&*backend.operate, visitor.who.1.role, &entity).await;
     let offer = row_offer::render_offers(
         &*backend.operate,
         (&visitor.who, visitor.may_decide),
@@ -343,7 +349,7 @@ async fn show_entity(
         overview.entity.exceptions.iter().min_by_key(|open| (open.class != "mapping", open.class == "late"));
     let offer =
         row_offer::render_offers(&*backend.operate, (&visitor.who, visitor.may_decide), stopping, "").await;
-    let names = names::load_names(&backend, [overview.entity.id.clone()]).await;
+    let names = names::load_names(&*backend.operate, [overview.entity.id.clone()]).await;
     let page = entity::render_page(
         (&backend, &id),
         shown,

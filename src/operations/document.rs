@@ -17,7 +17,6 @@ use syncline_base::codec;
 use syncline_integration::packages::{AdviceSubject, PackageAdvice};
 
 use super::counterparts::list_counterparts;
-use super::names::{WRITTEN_OFF, note_write_off};
 use super::{OperationsService, masking, paging, store_refusal};
 
 /// Maximum number of journal entries that are told of one record.
@@ -28,6 +27,19 @@ const BYTES_MAX: usize = 16 << 20;
 
 /// Maximum number of records that are loaded because they may mention another.
 const MENTIONS_MAX: usize = 50;
+
+/// The status of an invoice that is settled without all of its money.
+pub(super) const WRITTEN_OFF: &str = "written off";
+
+/// The statuses that would hide such a loss.
+pub(super) const PAID: [&str; 2] = ["paid", "completed"];
+
+/// Corrects the status of a record whose invoice is written off. An order is told only that nothing is open any more.
+pub(super) fn note_write_off(status: &mut String) {
+    if PAID.contains(&status.as_str()) {
+        "partly written off".clone_into(status);
+    }
+}
 
 impl OperationsService {
     pub(super) async fn build_document(&self, id: &EntityId) -> Result<Option<RecordDocument>, Refusal> {

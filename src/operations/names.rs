@@ -8,27 +8,14 @@ use syncline_actors::process::{BUILTIN, Process, SendTarget};
 use syncline_api::{OperateNames, ProcessName, RecordList, RecordName, RecordQuery, Refusal, has_hash};
 
 use super::OperationsService;
-use super::document::{to_card, to_text};
+use super::document::{PAID, WRITTEN_OFF, note_write_off, to_card, to_text};
 use super::sight::AT_ONCE;
-
-/// The status of an invoice that is settled without all of its money.
-pub(super) const WRITTEN_OFF: &str = "written off";
-
-/// The statuses that would hide such a loss.
-const PAID: [&str; 2] = ["paid", "completed"];
 
 /// The fields that name a record without a party, the best first.
 const NAMES: [&str; 2] = ["name", "customer"];
 
 /// The fields in which the program's own records name a system.
 const SYSTEMS: [&str; 3] = ["source", "system", "connector"];
-
-/// Corrects the status of a record whose invoice is written off. An order is told only that nothing is open any more.
-pub(super) fn note_write_off(status: &mut String) {
-    if PAID.contains(&status.as_str()) {
-        "partly written off".clone_into(status);
-    }
-}
 
 #[syncline_macros::async_impl]
 impl OperateNames for OperationsService {

@@ -139,13 +139,11 @@ const steps = {
     await open('Month close');
     await page.goto(`${given.home}/close?month=${given.today.slice(0, 7)}`);
     await button('Read the systems').click();
-    await reloadUntil(page.getByText(/^Explain/));
+    await reloadUntil(page.getByText('2 credits in the ledger without a source'));
+    assert.equal(await page.getByText(/^Explain/).count(), 0, 'what was decided in the console needs no second explanation');
+    await page.getByText('1 payment not in the ledger').click();
+    await see(/The transfer of €[\d.]+ from Jemand Anders on [\d/]+ /);
     await inspect('differences');
-    while (await page.getByText(/^Explain/).count()) {
-      await page.getByText(/^Explain/).first().click();
-      await page.getByLabel('Why may it stay?').first().fill('Decided in the console');
-      await page.getByRole('button', { name: /^Accept/ }).first().click();
-    }
     await page.getByLabel('Note').fill('One receipt is still being clarified');
     await page.getByRole('checkbox', { name: /^Carry/ }).check();
     await page.getByRole('button', { name: /^Sign off/ }).click();

@@ -11,7 +11,8 @@ const TITLE = 'Simulated ERP did not complete: issue invoice';
 const region = (page, name) => page.getByRole('region', { name, exact: true });
 const row = (within, text) => within.getByRole('row').filter({ hasText: text });
 const link = (within, name) => within.getByRole('link', { name, exact: true });
-const keyOf = (id) => id.split('/')[1];
+const nameOf = (id) => id.replace('order/webshop-', 'Order ').replace('invoice/', 'Invoice ');
+const OVERPAID = /^Transfer of .* from Tessmer/;
 const toCents = (amount) => Math.round(Number(amount) * 100);
 const sum = (amounts) => amounts.reduce((total, amount) => total + toCents(amount), 0);
 const settle = (office) => until('no call is queued', async () => (await office.api('connectors')).items.every(({ waiting }) => !waiting));
@@ -38,7 +39,7 @@ await play({
     await until('three items are left', async () => (await office.api('close')).items.length === 3);
 
     await navigate(page, 'Month close');
-    const item = row(region(page, 'Unbilled shipments'), unbilled);
+    const item = row(region(page, 'Unbilled shipments'), nameOf(unbilled));
     await item.getByText(money(9520)).waitFor();
     await item.getByText(TITLE).waitFor();
     await page.getByText(/cover only invoices, orders, payments/).waitFor();
@@ -48,7 +49,7 @@ await play({
   async 'the inbox holds only the rest of an overpayment'({ page, money }) {
     await row(region(page, 'Unapplied payments'), 'Tessmer <b>Logistik</b>').getByText(money(12)).waitFor();
     await navigate(page, 'Inbox 3');
-    await row(page, keyOf(overpaid)).getByRole('cell', { name: money(12), exact: true }).waitFor();
+    await row(page, 'from Tessmer').getByRole('cell', { name: money(12), exact: true }).waitFor();
     await page.getByText(`${money(9532)} + ${money(387.85, 'USD')} held`).waitFor();
     const titles = await page.locator('.group h2').allTextContents();
     assert.deepEqual(titles.sort(), ['Overpayment', 'Payment without a known reference', TITLE]);
@@ -107,7 +108,7 @@ await play({
     await link(page.getByRole('group', { name: 'Payments' }), money(12)).click();
     await page.getByRole('heading', { name: 'Payments in EUR: unapplied' }).waitFor();
     await inspect(page, 'close-records');
-    await link(page, overpaid).click();
+    await link(page, OVERPAID).click();
     await page.getByText(`had only ${money(1190)} open`).first().waitFor();
   },
 
@@ -140,8 +141,12 @@ await play({
     const { result } = await office.act('POST', 'accounts/v1/issue_invoice', { ...input, reference: 'by hand' });
     written = `invoice/${result.number}`;
     await navigate(page, 'Month close');
-    await link(row(page, unbilled), 'Resolve').click();
-    await page.locator('summary', { hasText: 'Mark as done' }).click();
+    await link(row(page, nameOf(unbilled)), 'Resolve').click();
+    const mark = page.locator('details.act', { hasText: 'Mark as done' });
+    await mark.locator('> summary').click();
+    // An invoice has a list of parts, which only the page for engineers takes.
+    await link(mark, 'For engineers').click();
+    await mark.locator('> summary').click();
     const [total, tax] = [9520, 1520].map((amount) => amount.toLocaleString(locale));
     const values = { Id: result.id, Number: result.number, 'Customer id': result.customer_id, Total: total, Open: total, Tax: tax };
     for (const [name, value] of Object.entries(values)) await page.getByRole('textbox', { name, exact: true }).fill(value);
@@ -168,22 +173,22 @@ await play({
     await settle(office);
     await navigate(page, 'Month close');
     const changes = region(page, 'Changed since sign-off');
-    await row(changes, unbilled).getByText('Settled').waitFor();
-    await row(changes, written).getByText('Updated').waitFor();
+    await row(changes, nameOf(unbilled)).getByText('Settled').waitFor();
+    await row(changes, nameOf(written)).getByText('Updated').waitFor();
     await row(changes, 'Orders in EUR: unbilled').getByText(money(9520)).waitFor();
     await inspect(page, 'close-changed');
     await link(changes, 'Invoices in EUR: total').click();
-    await link(row(page, 'Changed since sign-off'), written).waitFor();
+    await link(row(page, 'Changed since sign-off'), nameOf(written)).waitFor();
     await page.goBack();
     await link(page, 'Signed figures').click();
-    await row(page, unbilled).getByText(money(9520)).waitFor();
+    await row(page, nameOf(unbilled)).getByText(money(9520)).waitFor();
     assert.equal(office.cli('close', '--changes').status, 1);
     assert.equal(office.cli('close', '--sign', (await office.api('close')).digest, '--note', 'invoiced late').status, 0);
     await page.reload();
     await page.getByText('Signed off by anna').waitFor();
     await inspect(page, 'close-signed');
     await navigate(page, 'Inbox');
-    await link(page, keyOf(overpaid)).click();
+    await link(page, OVERPAID).click();
     await choose(page, "Leave it on the customer's account");
     await page.getByText('which anna has signed off').waitFor();
   },
@@ -207,7 +212,7 @@ await play({
   async 'a misspelt assignee is refused, and tags filter'({ office, page }) {
     const { id: held } = await office.waitFor(await office.order({ lamps: 100 }), 'held');
     await navigate(page, 'Inbox');
-    await page.getByLabel(`Select ${keyOf(held)}`).check();
+    await page.getByLabel(`Select ${nameOf(held)}`).check();
     await page.getByLabel('Add tags').fill('VAT');
     await page.getByLabel('Assignee').fill('borsi');
     await page.keyboard.press('Enter');
@@ -216,7 +221,7 @@ await play({
     await page.keyboard.press('Enter');
     await link(row(page, 'boris'), 'VAT').click();
     await page.getByText('Tag: VAT').waitFor();
-    assert.deepEqual(await page.locator('.key').allTextContents(), [keyOf(held)]);
+    assert.deepEqual(await page.locator('.key').allTextContents(), [nameOf(held)]);
     const tagged = office.cli('exceptions', 'list', '--tagged', 'vat', '-o', 'csv').stdout;
     assert.deepEqual([tagged.includes(held), tagged.includes(stray)], [true, false]);
   },

@@ -61,7 +61,7 @@ await play({
     assert.equal(await button(boris, 'Approve the account').count(), 0);
     for (const person of [page, boris]) {
       await person.goto(`${office.home}/exceptions?owner=treasury`);
-      await person.getByRole('link', { name: 'SUP-11', exact: true }).click();
+      await person.getByRole('link', { name: 'Supplier SUP-11', exact: true }).click();
       assert.match(await person.getByRole('complementary').innerText(), /new account •••• 1001[^]+Asked by\s+anna/);
     }
     await page.getByText('You asked for this').waitFor();
@@ -70,10 +70,10 @@ await play({
     await inspect(boris, 'bank-approval');
     await boris.getByRole('complementary').getByLabel('Reason').first().fill(`called them about ${IBANS[1]}`);
     await button(boris, 'Approve the account').click();
-    await boris.getByRole('status').getByText(`${supplier} is decided`).waitFor();
+    await boris.getByRole('status').getByText('Supplier SUP-11 is decided').waitFor();
     assert.equal((await office.waitFor(supplier, 'payable')).fields.approved_by, 'boris');
     await page.goto(`${office.home}/activity?verb=approve`);
-    assertHas(await page.locator('tbody tr').innerText(), supplier, 'called them', 'asked by anna, approved by boris');
+    assertHas(await page.locator('tbody tr').innerText(), 'Supplier SUP-11', 'called them', 'asked by anna, approved by boris');
   },
 
   async 'one filter has the changes of bank details, with the old and the new account'({ office, page }) {

@@ -5,12 +5,13 @@ import { writeFileSync } from 'node:fs';
 // Pages that are read of each kind, such as the orders. Each exception has its own words, so more of those are read.
 const OF_A_KIND = 4;
 const EXCEPTIONS = 40;
+const PRINTED = 60;
 
 const HELPERS = 'xref|cross-reference|debtor|polled source|upkeep|quarantined?|payout meeting|search for a payout|rows of an employee|brake on (?:departures|changes)';
 const FORBIDDEN = {
   'a hash': /\b(?=[0-9]*[a-f])[0-9a-f]{12,}\b|\b[0-9a-f]{8}-[0-9a-f]{4}-/,
   'a file name': /[\w/-]+\.(?:ya?ml|csv|json|toml)\b|\b(?:tables|processes|sources|connectors|slos)\/|\bYAML\b/,
-  'an expression': /`|\b[a-z]\w+\([^s]|\b[a-z]+_[a-z_]+\b|\b[A-Z]+_[A-Z_]+\b|[=!]=|&&|(?<![@\w.-])[a-z]+\.[a-z]+\.[a-z0-9]+\b(?![@.-]\w|@)/,
+  'an expression': /`|\b[a-z]\w+\([^s]|\b[a-z]+_[a-z_]+\b|\b[A-Z]+_[A-Z_]+\b|[=!]=|&&|(?<![@\w.-])[a-z]{2,}\.[a-z]{2,}\.[a-z0-9]+\b(?![@.-]\w|@)/,
   'JSON': /\{\s*"|\[\s*[{"]|":\s*["{[\d]|\bJSON\b/,
   'an id of a record': /(?<![\w/:.])[a-z][a-z_]{2,}\/[\w-]*\d/,
   'an internal process': new RegExp(`\\b(?:${HELPERS})s?\\b`, 'i'),
@@ -72,7 +73,7 @@ export async function checkWords(page, home, more = []) {
     }
   }
   if (process.env.TEXTS) writeFileSync(process.env.TEXTS, texts.join('\n'));
-  for (const [what, where] of problems) console.log(`${where[0]}${where.length > 1 ? ` and ${where.length - 1} more` : ''}: ${what}`);
+  for (const [what, where] of [...problems].slice(0, PRINTED)) console.log(`${where[0]}${where.length > 1 ? ` and ${where.length - 1} more` : ''}: ${what}`);
   console.log(`${paths.size} pages read: ${problems.size} problems`);
   assert.equal(problems.size, 0);
   return [...paths];

@@ -1,6 +1,7 @@
 // Finance reads no hash, file name, expression or JSON: not in the demo, and not when things go wrong. It finds records by what it knows.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,6 +29,12 @@ states:
 
 for (const words of ['Transfer 57a1b515f49231628bac9707', 'in tables/skus.csv', 'default(order.x, 0)', '{"iban": 1}', 'order/shop-7', 'Debtor wanted']) {
   assert.notDeepEqual(findWords(words), [], `the check would let “${words}” pass`);
+}
+
+// The store is encrypted, and so is its index.
+function adapt(office) {
+  office.write('processes/parcel.yaml', PARCEL);
+  writeFileSync(join(office.folder, 'privacy.key'), randomBytes(32).toString('base64'), { mode: 0o600 });
 }
 
 async function search(page, text) {
@@ -83,7 +90,18 @@ await play({
     await office.visit(page, order);
     await page.locator('.top .pill').getByText('Partly written off').waitFor();
     await page.goto(`${office.home}/records?process=order`);
-    await page.getByRole('row').filter({ hasText: 'Tessmer Logistik' }).getByText('partly written off').waitFor();
+    await page.getByRole('row').filter({ hasText: 'Tessmer Logistik' }).getByText('Partly written off').waitFor();
+  },
+
+  async 'an erased buyer is no longer found by their email address'({ office, page }) {
+    await office.waitFor(await office.order({ number: 9, lamps: 3, payments: [{ id: 'card-9', date: TODAY, amount: '357.00 EUR' }] }), 'paid');
+    assert.deepEqual(await search(page, 'buyer-9@customer.example'), ['Order 9']);
+    await click(page, 'link', 'Order 9');
+    const buyer = await page.getByRole('link', { name: /^Buyer/ }).getAttribute('href');
+    await office.api('privacy/erasures', { person: buyer.replace('/entities/', ''), step: 'apply', reason: 'request 114' }, 'admin');
+    await office.waitFor('order/webshop-9', ({ fields }) => fields.sale.customer.email === '[erased]');
+    assert.deepEqual(await search(page, 'buyer-9@customer'), []);
+    assert.ok((await search(page, '357.00')).includes('Order 9'), 'amounts are kept');
   },
 
   async 'engineers keep the words that finance does not read'({ office, page, locale }) {
@@ -102,7 +120,7 @@ await play({
     await prepareMorning(office);
     await checkWords(page, office.home);
   },
-}, { adapt: (office) => office.write('processes/parcel.yaml', PARCEL) });
+}, { adapt, settings: ['privacy.key=file:privacy.key', 'privacy.keys_dir=keys'] });
 
 // The demo, as it is left for its visitor.
 const demo = spawn(process.env.SYNCLINE, ['demo', '--orders', '60', '--listen', '127.0.0.1:0'], { stdio: ['ignore', 'pipe', 'pipe'] });

@@ -346,7 +346,7 @@ async fn the_first_page_of_a_timeline_of_ten_thousand_records_shows_the_latest()
         // The slowest case: the entity is not in memory, and its snapshot is behind.
         node.crash().await;
         node = start(directory.path(), files()).await;
-        let (http, url) = (client(), format!("http://{}/entities/bill/{key}", node.address()));
+        let (http, url) = (client(), format!("http://{}/entities/bill/{key}/data", node.address()));
         let mut times = Vec::new();
         for _ in 0..21 {
             let began = Instant::now();

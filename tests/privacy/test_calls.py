@@ -59,7 +59,7 @@ class Calls(Vendor):
         self.assertEqual(self.list_calls("order/1")[0]["request"]["line"], "POST /book")
 
         masked = [self.cli("entity calls order/1"), json.dumps(self.list_calls("order/1"))]
-        masked.append(self.open_page("/entities/order/1").split('id="calls"')[1].split("</section>")[0])
+        masked.append(self.open_page("/entities/order/1/data").split('id="calls"')[1].split("</section>")[0])
         personal = [self.cli("entity calls order/1 --personal"), self.open_page("/entities/order/1/calls", "")]
         for text in masked + personal:
             self.assertEqual(("Lerchenstieg" in text, KEY in text, "c00kie" in text), (text in personal, False, False), text)

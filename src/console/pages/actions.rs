@@ -10,7 +10,7 @@ use syncline_model::id::EntityId;
 
 use super::decide::{self, NextStep, SubmittedValues};
 use super::layout::{ErrorPage, HtmlPage};
-use super::locale::localize;
+use super::plain::render_plain;
 use super::record::render_head;
 use super::visitor::{Decider, Visitor};
 use super::words::{encode, entity_path, render_entity_link};
@@ -128,7 +128,7 @@ async fn render_page(
         div.narrow {
             nav.crumbs aria-label="Breadcrumb" { a href="/records" { "Records" } span { "/" } (render_entity_link(id)) }
             h1 { (name) }
-            @if let Some(problem) = problem { p.said role="alert" { (localize(problem)) } }
+            @if let Some(problem) = problem { p.said role="alert" { (render_plain(problem)) } }
             (render_head(&overview.head))
             (decide::render_decision(id, form, typed, &actions_path(id)))
         }

@@ -50,7 +50,7 @@ async fn list(visitor: Visitor, backend: Backend, mut params: QueryParams) -> Re
     let mut query = take_query(&mut params, ROWS);
     params.finish(FILTER)?;
     if let Some(record) = query.on.as_mut().filter(|record| !record.contains('/')) {
-        *record = super::names::find_id(&backend, record).await;
+        *record = super::names::find_id(&*backend.operate, record).await;
     }
     let found = backend.operate.activity(&query).await.map_err(to_problem)?;
     Ok(HtmlPage::new("Activity", Some(&visitor), &render_page(&found, &query)))

@@ -10,7 +10,8 @@ use syncline_model::id::EntityId;
 
 use super::decide::{ASK, NextStep, REASON, SubmittedValues, render_asks};
 use super::document::{capitalize, format_money, render_link};
-use super::locale::{Locale, localize};
+use super::locale::Locale;
+use super::plain::render_plain;
 use super::words::{entity_path, to_words};
 use crate::Backend;
 use crate::operations::to_problem;
@@ -75,7 +76,7 @@ pub(super) fn render_screen(
         nav.crumbs aria-label="Breadcrumb" { a href="/records" { "Records" } span { "/" } (render_link(&screen.card)) }
         h1 { (choice.caption()) " " span.pill.warn { (format_money(&screen.amount)) " to apply" } }
         @if !screen.card.party.is_empty() { p.quiet { "From " strong.party { (screen.card.party) } } }
-        @if let Some(problem) = problem { p.said role="alert" { (localize(problem)) } }
+        @if let Some(problem) = problem { p.said role="alert" { (render_plain(problem)) } }
         form.split.document method="post" action=(path) {
             input type="hidden" name="choice" value=(choice.name);
             input type="hidden" name="seen" value=(form.seen);

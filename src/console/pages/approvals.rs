@@ -181,15 +181,12 @@ fn render_page(
     refused: Option<(&ApprovalForm, &str)>,
 ) -> Html {
     html! {
-        h1 { "Approvals" }
+        @let is_empty = found.items.is_empty() && found.decisions.is_empty();
+        div.top { h1 { "Approvals" } @if !is_empty { a.button.second href="/approvals.csv" download { "Export CSV" } } }
         p.quiet { "Changes that need a second person. Nothing happens until somebody else approves them." }
         @if let Some(done) = done { (render_confirmation(done)) }
         @if let Some((_, why)) = refused { p.said role="alert" { (why) } }
-        @if found.items.is_empty() && found.decisions.is_empty() {
-            p.empty { "You're all caught up: nothing waits for a second person." }
-        } @else {
-            p { a href="/approvals.csv" download { "Download CSV" } }
-        }
+        @if is_empty { p.empty { "You're all caught up: nothing waits for a second person." } }
         @for approval in &found.items {
             @let typed = refused.filter(|(decision, _)| decision.id == approval.id);
             (render_card(approval, visitor, typed.map_or("", |(decision, _)| &*decision.reason)))
@@ -298,7 +295,7 @@ fn find_request(exception: &ExceptionInfo) -> Option<&RequestedChange> {
 
 fn render_decision_card(exception: &ExceptionInfo) -> Html {
     html! {
-        article {
+        article.request {
             h3 { (render_plain(&exception.summary)) }
             p.facts {
                 span { (entity_link(&exception.entity)) }

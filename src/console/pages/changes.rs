@@ -4,7 +4,7 @@ use maud::{Html, html};
 use serde_json::value::RawValue;
 use syncline_api::{ChangedValue, PersonActivity, RequestedChange, has_hash};
 
-use super::inbox::format::money;
+use super::inbox::format::{capitalize, money};
 use super::locale::Locale;
 use super::plain::{render_plain, shorten_hashes};
 use super::words::{render_value, to_words};
@@ -69,16 +69,16 @@ pub(super) fn render_request(request: Option<&RequestedChange>) -> Html {
                 thead { tr { th scope="col" { "Field" } th scope="col" { "Now" } th scope="col" { "New" } } }
                 tbody { @for change in changes {
                     tr {
-                        th scope="row" { (to_label(&change.field)) }
+                        th scope="row" { (capitalize(&to_label(&change.field))) }
                         td { (render_text(change, change.old.as_deref().unwrap_or_default())) }
                         td { (render_new(change)) }
                     }
                 } }
             }
         }
-        @for check in checks { p.quiet { "The check value “" (to_label(&check.field)) "” changes too." } }
         dl.fields {
             dt { "Asked by" } dd { (request.asked_by) }
+            @for check in checks { dt { "Also changes" } dd { "The checksum “" (to_label(&check.field)) "”" } }
             @for check in &request.checks { dt { (to_label(&check.field)) } dd { (render_text(check, &check.new)) } }
         }
         @if request.own { p.quiet { "You asked for this, so somebody else must approve it." } }
@@ -91,9 +91,13 @@ fn is_check_value(change: &ChangedValue) -> bool {
 }
 
 /// Renders a list or a map as fields. If its JSON was cut, it loses its punctuation instead.
-fn render_json(text: &str) -> Html {
-    serde_json::from_str::<&RawValue>(text).map_or_else(
-        |_cut| html! { (text.replace("\":", ": ").replace(",\"", ", ").replace(['{', '}', '[', ']', '"'], "").replace('_', " ")) },
+fn render_json(json: &str) -> Html {
+    let is_word = |part: &str| part.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+    let parts =
+        json.split('"').map(|part| if is_word(part) { part.replace('_', " ") } else { shorten_hashes(part) });
+    let text = parts.collect::<Vec<_>>().join("\"");
+    serde_json::from_str::<&RawValue>(&text).map_or_else(
+        |_cut| html! { (text.replace("\":", ": ").replace(",\"", ", ").replace(['{', '}', '[', ']', '"'], "")) },
         render_value,
     )
 }
@@ -113,7 +117,7 @@ fn render_text(change: &ChangedValue, text: &str) -> Html {
     html! {
         @if text.is_empty() { span.quiet { "none" } }
         @else if change.numeric { (Locale::current().format_input(text)) }
-        @else if text.starts_with(['[', '{']) { (render_json(&shorten_hashes(text))) }
+        @else if text.starts_with(['[', '{']) { (render_json(text)) }
         @else if text == "true" { "yes" }
         @else if text == "false" { "no" }
         @else if change.field == "state" { (to_words(text)) }

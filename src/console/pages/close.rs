@@ -127,7 +127,7 @@ async fn render_page(
     refused: (&str, Option<&str>),
 ) -> Result<HtmlPage, ErrorPage> {
     let mut sections = Vec::new();
-    for (place, open) in list.open.iter().enumerate() {
+    for (place, open) in list.open.iter().enumerate().filter(|(_, open)| open.count > 0) {
         let items: Vec<CloseItem> =
             list.items.iter().filter(|item| item.heading == open.heading).take(ITEMS_MAX).cloned().collect();
         let rows = load_rows(backend, items, |item| &item.entity).await?;
@@ -242,17 +242,17 @@ fn render_items(
     html! {
         section id=(format!("open-{place}")) aria-label=(name_items(open)) {
             h2 { (name_items(open)) }
-            @if rows.is_empty() { p.quiet { "None." } } @else { table {
+            table {
                 thead { tr { th { "Record" } th { "Why" } th.num { "Amount" } th.num { "Action" } } }
                 tbody { @for (item, columns) in rows { tr {
-                    td { strong { (columns.name) } small { (render_entity_link(&item.entity)) " · " (Locale::current().format_day(&item.day)) } }
+                    td { (render_entity_link(&item.entity)) small { @if !columns.name.is_empty() { (columns.name) " · " } (Locale::current().format_day(&item.day)) } }
                     td { (to_heading(item.cause.as_ref().unwrap_or(&item.why))) small { (name_systems(item)) } }
                     td.num { (format_item_amount(&item.amount, &item.currency)) }
                     td.num { @if let Some(id) = &item.exception {
                         a.button.second href=(decide::path(id)) { @if may_decide { "Resolve" } @else { "View" } }
                     } }
                 } } }
-            } }
+            }
             @if open.count > rows.len() as u64 {
                 p.quiet { "The " (rows.len()) " largest of " (format_number(open.count)) ". " a href=(format!("/close.csv?month={}", list.to_name())) { "Download all" } }
             }

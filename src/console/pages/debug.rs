@@ -16,7 +16,7 @@ use super::layout::{ErrorPage, HtmlPage};
 use super::version_offer::{self, render_sentence};
 use super::visitor::Visitor;
 use super::words::{entity_path, flow_path, indent};
-use super::{RECORDS, calls, entity, internals, record};
+use super::{RECORDS, calls, entity, facts, record};
 use crate::debugging::find_debugging;
 use crate::extractors::{EntityPath, QueryParams};
 use crate::{Backend, ConsoleState};
@@ -32,8 +32,9 @@ pub(super) fn routes() -> Router<ConsoleState> {
 
 /// Renders the links between the pages of a record.
 pub(super) fn render_tabs(visitor: &Visitor, backend: &Backend, id: &str, is_debug: bool) -> Html {
-    let (path, engineers) = (entity_path(id), internals::find_engineers_path(visitor, backend, id));
-    let has_third = is_debug && internals::can_debug(visitor, backend, id);
+    let (node, role) = (&*backend.operate, visitor.who.1.role);
+    let (path, engineers) = (entity_path(id), facts::find_engineers_path(node, role, id));
+    let has_third = is_debug && facts::can_debug(node, role, id);
     let is_third = has_third && !visitor.path.ends_with("/debug");
     html! {
         nav.views aria-label="Views of this record" {

@@ -6,10 +6,11 @@ use syncline_api::{
 };
 use syncline_model::money::MoneyAmount;
 
+use super::facts::render_pairs;
 use super::locale::{Locale, localize};
-use super::names::render_name;
 use super::plain::{render_plain, shorten_hashes};
-use super::words::{encode, render_entity_link, render_minute, render_value, to_words};
+pub(super) use super::words::capitalize;
+use super::words::{encode, render_entity_link, render_minute, render_name, to_words};
 use super::{actions, record};
 
 /// Number of documents in other systems that are shown unfolded.
@@ -165,31 +166,12 @@ pub(super) fn render_details(details: &[HeadInfo]) -> Html {
     html! { @if !details.is_empty() { section { h2 { "Details" } div.card { (render_pairs(details)) } } } }
 }
 
-/// Renders labelled values below each other.
-pub(super) fn render_pairs(lines: &[HeadInfo]) -> Html {
-    html! {
-        dl.pairs { @for line in lines { div {
-            dt { (line.label) }
-            @match serde_json::from_str::<Vec<String>>(line.value.get()) {
-                _ if !line.links.is_empty() => @for id in &line.links { dd { (render_entity_link(id)) } },
-                Ok(items) if !items.is_empty() => @for item in &items { dd { (localize(item)) } },
-                _ => dd { (render_value(&line.value)) },
-            }
-        } } }
-    }
-}
-
 pub(super) fn render_link(card: &RecordCard) -> Html {
     render_entity_link(&card.id)
 }
 
 pub(super) fn format_money(money: &MoneyAmount) -> String {
     Locale::current().format_money(&money.amount.to_string(), money.currency())
-}
-
-pub(super) fn capitalize(text: &str) -> String {
-    let mut letters = text.chars();
-    letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
 fn to_kind(id: &str) -> &str {

@@ -1,19 +1,17 @@
 //! The page of one record for finance: its state, its values, and its history in sentences.
 
 use maud::{Html, html};
-use syncline_api::{
-    DecisionForm, EntityInfo, HeadInfo, Page, RecordOverview, TimelineEntry, has_hash, to_raw_json,
-};
+use syncline_api::{DecisionForm, EntityInfo, Page, RecordOverview, TimelineEntry};
 use syncline_base::problem::HttpProblem;
 use syncline_model::builtin::CLOSE_SIGN_OFF;
 use syncline_model::builtin::blob::BlobRef;
 use syncline_model::id::EntityId;
 use syncline_model::value::Value;
 
+use super::facts::list_plain_fields;
 use super::titles::is_helper;
-use super::visitor::Visitor;
-use super::words::{entity_path, to_words};
-use super::{RECORDS, copies, document, internals, record, waiting};
+use super::words::entity_path;
+use super::{RECORDS, copies, document, record, waiting};
 use crate::Backend;
 use crate::operations::to_problem;
 
@@ -84,41 +82,6 @@ pub(super) async fn render_page(
             }
         }
     })
-}
-
-/// Renders the values that a person needs beside a decision about a record: its head and its details. They are left out if it cannot be read.
-pub(super) async fn render_facts(visitor: &Visitor, backend: &Backend, id: &EntityId) -> Html {
-    let Ok(overview) = backend.operate.overview(id).await else { return Html::default() };
-    let details = match backend.operate.load_document(id).await {
-        Ok(Some(document)) => document.details,
-        _ => list_plain_fields(&overview),
-    };
-    let lines: Vec<HeadInfo> = overview.head.iter().cloned().chain(details).collect();
-    html! {
-        @if id.kind() == "reconcile" { p { a href="/reconciliations" { "See the differences" } } }
-        @if !lines.is_empty() { (document::render_pairs(&lines)) }
-        p.quiet { a href=(internals::find_engineers_path(visitor, backend, &overview.entity.id)) { "For engineers" } }
-    }
-}
-
-/// Returns the fields that a person can read, for a process whose author has not chosen any.
-fn list_plain_fields(overview: &RecordOverview) -> Vec<HeadInfo> {
-    let (id, json) = (&overview.entity.id, overview.entity.fields.get().as_bytes());
-    if !overview.head.is_empty() || is_helper(id.split('/').next().unwrap_or_default()) {
-        return Vec::new();
-    }
-    let fields = Value::from_json(json, json.len()).unwrap_or_default();
-    let is_plain = |value: &Value| {
-        let is_code = |text: &str| text.starts_with(['{', '[']) || has_hash(text);
-        !value.is_null() && !value.as_text().is_some_and(is_code) && BlobRef::find_all(value).is_empty()
-    };
-    let plain = fields.as_map().into_iter().flatten().filter(|(_, value)| is_plain(value));
-    let to_line = |name: &str, value: &Value| HeadInfo {
-        label: document::capitalize(&to_words(name)),
-        links: Vec::new(),
-        value: to_raw_json(value),
-    };
-    plain.map(|(name, value)| to_line(name, value)).collect()
 }
 
 fn render_files(entity: &EntityInfo) -> Html {

@@ -56,7 +56,7 @@ async fn export(visitor: Visitor, backend: Backend, params: QueryParams) -> Resu
     if let syncline_api::EvidenceScope::Record(record) = &mut scope
         && !record.contains('/')
     {
-        *record = super::names::find_id(&backend, record).await;
+        *record = super::names::find_id(&*backend.operate, record).await;
     }
     Ok(match backend.operate.export_evidence(&visitor.who, &scope).await {
         Ok(file) => to_download(&file.name, "application/zip", file.content),

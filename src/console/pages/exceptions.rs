@@ -10,7 +10,7 @@ use super::inbox::format::describe;
 use super::plain::render_plain;
 use super::titles::find_system;
 use super::words::{
-    class_title, encode, flow_path, render_entity_link, render_fields, render_minute, to_words,
+    class_title, encode, entity_path, flow_path, render_entity_link, render_fields, render_minute, to_words,
 };
 use super::{approvals, decide};
 
@@ -204,7 +204,13 @@ fn render_action_form(
 ) -> Html {
     if let Some(form) = exception.result_form.as_ref().filter(|_| action.title == RESOLVE.title) {
         let typed = decide::SubmittedValues::new(vec![(decide::BACK.to_owned(), back.to_owned())]);
-        return done::render_form(exception, form, &typed, &BTreeMap::new());
+        let mut form = form.clone();
+        if !takes_json && form.inputs.iter().any(|input| input.kind == "json" && input.is_required) {
+            let path = entity_path(&exception.entity) + "/data";
+            return html! { p { "The next steps need a list of values, which an engineer must enter. " a href=(path) { "For engineers" } } };
+        }
+        form.inputs.retain(|input| takes_json || input.kind != "json");
+        return done::render_form(exception, &form, &typed, &BTreeMap::new());
     }
     html! {
         form method="post" action=(action.path) {

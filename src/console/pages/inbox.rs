@@ -107,9 +107,9 @@ async fn show_inbox(
     };
     let listed: Vec<_> =
         inbox.groups.iter().flat_map(|group| &group.items).map(|one| one.entity.clone()).collect();
-    let (address, names) = (to_address(&query), super::names::load_names(&backend, listed).await);
+    let (address, names) = (to_address(&query), super::names::load_names(&*backend.operate, listed).await);
     let facts = match &open {
-        Some(id) => super::entity::render_facts(&visitor, &backend, &to_entity(id)?).await,
+        Some(id) => super::facts::render_facts(&*backend.operate, visitor.who.1.role, &to_entity(id)?).await,
         None => Html::default(),
     };
     let exception =

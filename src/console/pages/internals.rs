@@ -2,30 +2,15 @@
 
 use maud::{Html, html};
 use syncline_api::EntityInfo;
-use syncline_base::config::Role;
 use syncline_base::problem::HttpProblem;
-use syncline_model::builtin::BUILTIN;
 
 use super::layout::{ErrorPage, HtmlPage};
 use super::visitor::Visitor;
-use super::words::{entity_path, render_fields, render_minute, to_words};
+use super::words::{render_fields, render_minute, to_words};
 use super::{RECORDS, calls, debug, entity, exceptions, record};
 use crate::Backend;
 use crate::extractors::{EntityPath, QueryParams};
 use crate::operations::to_problem;
-
-/// Returns true if a visitor can try the expressions of a record.
-pub(super) fn can_debug(visitor: &Visitor, backend: &Backend, id: &str) -> bool {
-    let kind = id.split('/').next().unwrap_or_default();
-    let has_page =
-        backend.operate.debugging().is_some() && (kind == "quarantine" || !BUILTIN.contains(&kind));
-    has_page && visitor.who.1.role >= Role::Agent
-}
-
-/// Returns the address of a record's tab for engineers.
-pub(super) fn find_engineers_path(visitor: &Visitor, backend: &Backend, id: &str) -> String {
-    entity_path(id) + if can_debug(visitor, backend, id) { "/debug" } else { "/data" }
-}
 
 /// Shows the page (`GET /entities/{kind}/{key}/data`).
 pub(super) async fn show(

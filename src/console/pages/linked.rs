@@ -15,10 +15,9 @@ use syncline_model::id::EntityId;
 use super::decide::{self, CONFIRMED, NextStep, SubmittedValues};
 use super::exceptions::render_confirmation;
 use super::layout::{ErrorPage, HtmlPage};
-use super::names::guess_name;
 use super::plain::{to_heading, to_plain};
 use super::visitor::{OptionalVisitor, check_same_site, render_sign_in_page};
-use super::words::{class_help, render_minute};
+use super::words::{class_help, guess_name, render_minute};
 use crate::operations::{check_accepted, to_problem};
 use crate::{Backend, ConsoleState};
 

@@ -1,31 +1,24 @@
 //! Calls records by the names that people know: "Invoice INV-7", "Transfer of €124.95 from Example GmbH on 04/01/2027".
 //!
-//! A page only marks each record that it mentions. The names are then loaded together, as the visitor may see them, and written into
+//! A page only marks each record that it mentions, as [`super::words::render_name`] does. The names are then loaded together, as the visitor may see them, and written into
 //! the finished page. So no page can show an id by forgetting to load a name. Users' text is escaped, and cannot forge a mark.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
-use axum::extract::Request;
 use axum::http::{StatusCode, header};
-use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Html, html};
+use maud::html;
 use percent_encoding::percent_decode_str;
-use syncline_api::{RecordName, has_hash};
+use syncline_api::{Operate, RecordName};
 
-use super::document::{capitalize, format_money};
 use super::locale::Locale;
-use super::titles::{find_plain_title, to_lower, to_noun};
-use super::words::{encode, entity_path};
-use crate::Backend;
+use super::titles::{find_plain_title, to_lower};
+use super::words::{WITHIN, capitalize, guess_name};
 
 /// The attribute that marks an element whose text is the name of a record. It is the element's last.
 const MARK: &str = " data-record=\"";
-
-/// The class of a marked element within a sentence.
-const WITHIN: &str = "within";
 
 /// Maximum number of records that are loaded to name them on one page.
 const NAMED_MAX: usize = 400;
@@ -38,28 +31,6 @@ const NAMES_WITHIN: Duration = Duration::from_secs(2);
 
 /// The names of records by id; `None` for one that does not exist, or is hidden.
 pub(super) type RecordNames = HashMap<String, Option<RecordName>>;
-
-/// Renders a link to a record, under its name.
-pub(super) fn render_link(id: &str) -> Html {
-    html! { a href=(entity_path(id)) data-record=(encode(id)) { (guess_name(id)) } }
-}
-
-/// Renders the name of a record.
-pub(super) fn render_name(id: &str) -> Html {
-    html! { span data-record=(encode(id)) { (guess_name(id)) } }
-}
-
-/// Renders the name of a record within a sentence. `unknown` stays if there is no such record.
-pub(super) fn render_within(id: &str, unknown: &str) -> Html {
-    html! { span class=(WITHIN) data-record=(encode(id)) { (unknown) } }
-}
-
-/// Names a record by its id alone.
-pub(super) fn guess_name(id: &str) -> String {
-    let (kind, key) = id.split_once('/').unwrap_or((id, ""));
-    let noun = capitalize(&to_noun(kind));
-    if key.is_empty() || key.contains(':') || has_hash(key) { noun } else { format!("{noun} {key}") }
-}
 
 /// Returns the name of a record among `names`, or else a guess.
 pub(super) fn find_name(names: &RecordNames, id: &str) -> String {
@@ -80,7 +51,10 @@ fn write_name(id: &str, name: &RecordName) -> String {
             } else {
                 format!(" on {}", Locale::current().format_day(day))
             };
-            format!("{noun} of {}{party}{day}", format_money(total))
+            format!(
+                "{noun} of {}{party}{day}",
+                Locale::current().format_money(&total.amount.to_string(), total.currency())
+            )
         }
         None if party.is_empty() => noun,
         None if plain.is_some() => format!("{noun} ({party})"),
@@ -89,10 +63,10 @@ fn write_name(id: &str, name: &RecordName) -> String {
 }
 
 /// Loads the names of records. Those that cannot be loaded in time are left out.
-pub(super) async fn load_names(backend: &Backend, ids: impl IntoIterator<Item = String>) -> RecordNames {
+pub(super) async fn load_names(node: &dyn Operate, ids: impl IntoIterator<Item = String>) -> RecordNames {
     let mut known = BTreeSet::new();
     let ids: Vec<String> = ids.into_iter().filter(|id| known.insert(id.clone())).take(NAMED_MAX).collect();
-    let Some(operate) = backend.operate.names().filter(|_| !ids.is_empty()) else {
+    let Some(operate) = node.names().filter(|_| !ids.is_empty()) else {
         return RecordNames::new();
     };
     let names = tokio::time::timeout(NAMES_WITHIN, operate.name_records(&ids)).await;
@@ -100,10 +74,10 @@ pub(super) async fn load_names(backend: &Backend, ids: impl IntoIterator<Item = 
 }
 
 /// Returns the id of the one record whose name or number a person has typed. Any other text stays as it is.
-pub(super) async fn find_id(backend: &Backend, typed: &str) -> String {
-    let found = backend.operate.search(typed, FOUND_MAX).await.map_or_default(|found| found.items);
+pub(super) async fn find_id(node: &dyn Operate, typed: &str) -> String {
+    let found = node.search(typed, FOUND_MAX).await.map_or_default(|found| found.items);
     let ids: Vec<String> = found.into_iter().map(|record| record.id).collect();
-    let names = load_names(backend, ids).await;
+    let names = load_names(node, ids).await;
     let is_called = |id: &str, name: &RecordName| {
         [&name.number, &write_name(id, name)].iter().any(|own| own.eq_ignore_ascii_case(typed.trim()))
     };
@@ -111,9 +85,8 @@ pub(super) async fn find_id(backend: &Backend, typed: &str) -> String {
     called.next().filter(|_| called.next().is_none()).map_or(typed, |(id, _)| id).to_owned()
 }
 
-/// Middleware that writes the names into a page.
-pub(super) async fn apply(backend: Backend, request: Request, next: Next) -> Response {
-    let response = next.run(request).await;
+/// Writes the names into a page. Any other response stays as it is.
+pub(super) async fn write_names(node: &dyn Operate, response: Response) -> Response {
     let kind = response.headers().get(header::CONTENT_TYPE);
     // A file that somebody has sent may be HTML too.
     let is_file = response.headers().contains_key(header::CONTENT_DISPOSITION);
@@ -126,7 +99,7 @@ pub(super) async fn apply(backend: Backend, request: Request, next: Next) -> Res
     };
     let page = String::from_utf8_lossy(&bytes);
     let ids: Vec<String> = page.split(MARK).skip(1).filter_map(|rest| Some(split_mark(rest)?.0)).collect();
-    let names = load_names(&backend, ids).await;
+    let names = load_names(node, ids).await;
     head.headers.remove(header::CONTENT_LENGTH);
     Response::from_parts(head, Body::from(fill(&page, &names)))
 }
@@ -170,6 +143,7 @@ mod tests {
     use syncline_model::money::MoneyAmount;
 
     use super::*;
+    use crate::pages::words::{render_entity_link, render_name, render_within};
 
     #[test]
     fn a_transfer_is_called_by_amount_payer_and_day_and_a_missing_record_is_no_link() {
@@ -183,7 +157,7 @@ mod tests {
         };
         let names = RecordNames::from([(id.to_owned(), Some(transfer)), ("order/A 7".to_owned(), None)]);
         let forged = format!("{MARK}{id}\">");
-        let page = html! { (render_link(id)) (render_within(id, "")) (render_link("order/A 7")) (render_name("bill/B")) p { (forged) } };
+        let page = html! { (render_entity_link(id)) (render_within(id, "")) (render_entity_link("order/A 7")) (render_name("bill/B")) p { (forged) } };
         let name = "of €124.95 from &lt;Example&gt; GmbH on 2027-01-04";
         assert_eq!(
             fill(&page.into_string(), &names),

@@ -6,10 +6,9 @@
 use maud::{Html, html};
 use syncline_api::{FailedCall, has_hash};
 
-use super::document::capitalize;
 use super::locale::{Locale, localize};
-use super::names::{guess_name, render_name, render_within};
 use super::titles::{find_system, is_process, to_lower};
+use super::words::{capitalize, guess_name, render_name, render_within};
 
 /// The sentence that stands for what is left out.
 const FOR_ENGINEERS: &str = "An engineer can see the details.";
@@ -161,13 +160,18 @@ fn read_json(text: &str) -> String {
     }
 }
 
+/// Returns true unless a backtick is somebody's apostrophe.
+fn has_quotes(text: &str) -> bool {
+    text.matches('`').count().is_multiple_of(2)
+}
+
 /// Returns the place of the first expression, command, JSON, file name or variable in a sentence.
 fn find_technical(sentence: &str) -> Option<usize> {
-    let mut at = 0;
+    let (mut at, has_quotes) = (0, has_quotes(sentence));
     for (place, part) in sentence.split('`').enumerate() {
         let is_name =
             !part.starts_with("syncline ") && part.chars().all(|c| c.is_alphanumeric() || "_.- ".contains(c));
-        if place % 2 == 1 && !is_name {
+        if has_quotes && place % 2 == 1 && !is_name {
             return Some(at);
         }
         for word in part.split(' ') {
@@ -187,14 +191,14 @@ fn find_technical(sentence: &str) -> Option<usize> {
 
 /// Rewrites the words of a text, and finds the records among them.
 fn split_pieces(text: &str) -> Vec<Piece> {
-    let has_table = text.contains("tables/");
+    let (has_table, has_quotes) = (text.contains("tables/"), has_quotes(text));
     // Only in these sentences of the engine is a word after "in" surely a system.
     let has_systems = text.contains("differs between systems") || text.contains(" records in ");
     let (mut pieces, mut done, mut before, mut is_quoted) = (Vec::new(), String::new(), "", false);
     for whole in text.split_inclusive(' ') {
-        let is_name = is_quoted || whole.contains('`');
+        let is_name = has_quotes && (is_quoted || whole.contains('`'));
         is_quoted ^= whole.matches('`').count() % 2 == 1;
-        let unquoted = whole.replace('`', "");
+        let unquoted = if has_quotes { whole.replace('`', "") } else { whole.to_owned() };
         let (word, end) = unquoted.split_at(unquoted.trim_end_matches([' ', '.', ',', ':', ';', ')']).len());
         let kind = before.trim_end().to_lowercase();
         let is_key = is_process(&kind)
@@ -217,9 +221,12 @@ fn split_pieces(text: &str) -> Vec<Piece> {
             done.extend(["the table “", &capitalize(&table.replace('_', " ")), "”"]);
         } else if let Some(system) = find_system(word).filter(|_| has_systems && kind == "in") {
             done += &system;
-        } else if is_name || (has_table && word.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_'))
+        } else if word
+            .bytes()
+            .all(|byte| byte.is_ascii_lowercase() || byte == b'_' || (is_name && byte == b'.'))
+            && (is_name || has_table)
         {
-            done += &shorten_hashes(&word.replace(['_', '.'], " "));
+            done += &word.replace(['_', '.'], " ");
         } else {
             done += &rewrite_word(word);
         }
@@ -292,10 +299,12 @@ mod tests {
 
     #[test]
     fn the_words_of_users_stay() {
-        for text in
-            ["No product lamp_red for a_b@example.com (Müller & Söhne, 1/2): 7 % in DE", "Ünï — `", ""]
-        {
-            assert_eq!(to_plain(text), text.replace('`', ""));
+        for text in [
+            "No product lamp_red for a_b@example.com (Müller & Söhne, 1/2): 7 % in DE",
+            "Ünï O`Brien paid 12.50 by a.b",
+            "",
+        ] {
+            assert_eq!(to_plain(text), text);
         }
     }
 }

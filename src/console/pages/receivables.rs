@@ -28,7 +28,7 @@ pub(super) fn routes() -> Router<ConsoleState> {
 async fn show(visitor: Visitor, backend: Backend) -> Result<HtmlPage, ErrorPage> {
     let tables = find_finance(&backend)?.age_receivables().await;
     let content = html! {
-        div.top { h1 { "Receivables" } @if tables.as_ref().is_ok_and(|tables| !tables.is_empty()) { a href="/receivables.csv" { "Download as CSV" } } }
+        div.top { h1 { "Receivables" } @if tables.as_ref().is_ok_and(|tables| !tables.is_empty()) { a.button.second href="/receivables.csv" download { "Export CSV" } } }
         p.quiet { "The open invoices and credit notes in the ERP now, by the days since they were due. Payments on account are not set off." }
         @match &tables {
             Err(refusal) => p.said role="alert" { (render_plain(&refusal.to_string())) },

@@ -12,11 +12,11 @@ use super::decide::{DECIDE, SubmittedValues, render_decision};
 use super::exceptions::render_card;
 use super::inbox::format::{capitalize, pluralize};
 use super::locale::localize;
-use super::names::render_name;
 use super::plain::{render_plain, shorten_hashes};
 use super::titles::is_helper;
 use super::words::{
-    encode, render_entity_link, render_fields, render_minute, render_second, render_value, to_words,
+    encode, render_entity_link, render_fields, render_minute, render_name, render_second, render_value,
+    to_words,
 };
 
 /// Renders the heading: where the record belongs, its name and its state.

@@ -9,7 +9,7 @@ use syncline_api::{ColumnValue, EntitySummary, RecordList, RecordQuery};
 use syncline_base::problem::HttpProblem;
 
 use super::columns::{ColumnSet, ListOrder, ListRow, load_rows};
-use super::inbox::format::format_number;
+use super::inbox::format::{capitalize, format_number};
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::locale::Locale;
 use super::names::{RecordNames, find_name, load_names};
@@ -98,7 +98,7 @@ pub(super) async fn show_records(
         (list, rows)
     };
     let ids: Vec<String> = rows.iter().map(|(record, _)| record.id.clone()).collect();
-    let names = load_names(&backend, ids).await;
+    let names = load_names(&*backend.operate, ids).await;
     Ok(HtmlPage::new("Records", Some(&visitor), &render_page(&list, (&rows, &names), &filter)))
 }
 
@@ -224,7 +224,7 @@ fn render_page(
                 p { a href="/records" { "Show all records" } }
             }
         } @else {
-            (render_table(list, (rows, names), filter))
+            (render_table((rows, names), filter))
         }
         @if let Some(next) = &list.next {
             p.pages { a.button href=(filter.path("/records", Some(next))) { "Next page" } }
@@ -232,11 +232,7 @@ fn render_page(
     }
 }
 
-fn render_table(
-    list: &RecordList,
-    (rows, names): (&[ListRow<EntitySummary>], &RecordNames),
-    filter: &RecordFilter,
-) -> Html {
+fn render_table((rows, names): (&[ListRow<EntitySummary>], &RecordNames), filter: &RecordFilter) -> Html {
     let (shown, order) = (ColumnSet::of(rows, filter.process.is_some()), &filter.order);
     let path = RecordFilter { order: ListOrder::default(), ..filter.clone() }.path("/records", None);
     let heading = |label: &str| order.render_heading(&path, label, false);
@@ -244,7 +240,6 @@ fn render_table(
         div.wide { table.sortable {
             thead { tr {
                 (heading("Record")) (shown.render_headings(order, &path))
-                @if filter.process.is_none() { (heading("Process")) }
                 (heading("State")) (heading("Last change"))
             } }
             tbody { @for (record, columns) in rows { tr {
@@ -252,8 +247,7 @@ fn render_table(
                 @let number = name.map(|name| &name.number).filter(|number| filter.process.is_some() && !number.is_empty());
                 td { a href=(entity_path(&record.id)) { @if let Some(number) = number { (number) } @else { (find_name(names, &record.id)) } } }
                 (shown.render_cells(columns))
-                @if filter.process.is_none() { td { (title(list, record)) } }
-                td { (name.map_or_else(|| to_words(&record.status), |name| name.status.clone())) }
+                td { (capitalize(&name.map_or_else(|| to_words(&record.status), |name| name.status.clone()))) }
                 td { (render_minute(&record.updated_at)) }
             } } }
         } }
@@ -283,7 +277,7 @@ fn render_form(list: &RecordList, filter: &RecordFilter) -> Html {
                     }
                 }
             }
-            label { "Running, without a change for"
+            label { "Unchanged for"
                 select name="older_than" {
                     option value="" { "Any time" }
                     @for (value, words) in AGES { (option(value, words, &filter.older_than)) }

@@ -7,6 +7,7 @@ use syncline_api::{ColumnValue, FoundRecord, SearchResults};
 use syncline_base::problem::HttpProblem;
 
 use super::columns::{ColumnSet, ListOrder, ListRow, load_rows};
+use super::document::capitalize;
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::names::{RecordNames, find_name, load_names};
 use super::titles::{find_system, is_helper, to_noun};
@@ -32,7 +33,7 @@ pub(super) async fn search(
     let limit = if order.0.is_some() { EXPORTED_MAX } else { FOUND };
     let (found, rows) = find_rows(&backend, (&text, &order), limit).await?;
     let ids: Vec<String> = rows.iter().map(|(record, _)| record.id.clone()).collect();
-    let names = load_names(&backend, ids).await;
+    let names = load_names(&*backend.operate, ids).await;
     Ok(HtmlPage::new(
         "Search",
         Some(&visitor),
@@ -123,7 +124,7 @@ fn render_results(
         } @else {
             p.quiet { "Results for “" (text) "”: " a href=(format!("/search.csv?q={}{sort}", encode(text))) download { "Download CSV" } }
             div.wide { table.sortable {
-                thead { tr { (heading("Record")) (shown.render_headings(order, &path)) (heading("Process")) (heading("State")) th { "Found by" } } }
+                thead { tr { (heading("Record")) (shown.render_headings(order, &path)) (heading("State")) th { "Found by" } } }
                 tbody { @for row in rows { (render_row(row, &shown, names)) } }
             } }
             @if found.more { p.quiet { "There are more. Write more of the number or name to see fewer. The CSV file has up to " (EXPORTED_MAX) "." } }
@@ -143,8 +144,7 @@ fn render_row((record, columns): &ListRow<FoundRecord>, shown: &ColumnSet, names
                 }
             }
             (shown.render_cells(columns))
-            td { (record.title) }
-            td { (name.map_or_else(|| to_words(record.ending.as_deref().unwrap_or(&record.status)), |name| name.status.clone())) }
+            td { (capitalize(&name.map_or_else(|| to_words(record.ending.as_deref().unwrap_or(&record.status)), |name| name.status.clone()))) }
             td {
                 @match (&record.field, &record.value) {
                     (Some(field), Some(value)) => { span.quiet { (name_field(field)) } " " (value) },

@@ -84,7 +84,8 @@ pub(super) fn find_noun(process: &str) -> Option<String> {
 /// Returns what one record of a process is called within a sentence. Any other word only loses its underscores.
 pub(super) fn to_noun(process: &str) -> String {
     let title = find_plain_title(process).map(str::to_owned).or_else(|| Some(find_process(process)?.title));
-    title.map_or_else(|| super::words::to_words(process), |title| to_lower(&title).replace('_', " "))
+    let title = title.or_else(|| find_noun(process));
+    title.map_or_else(|| process.replace('_', " "), |title| to_lower(&title).replace('_', " "))
 }
 
 /// Returns a title as it is written within a sentence. An abbreviation keeps its capitals.

@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use maud::{Html, html};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::value::RawValue;
+use syncline_api::has_hash;
 use syncline_model::money::MoneyAmount;
 use syncline_model::value::Value;
 
 use super::locale::Locale;
-pub(super) use super::names::render_link as render_entity_link;
+use super::titles::to_noun;
 
 /// Characters that are not percent-encoded in a path or a query.
 const PLAIN: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
@@ -107,6 +108,36 @@ pub(super) fn system_path(connector: &str) -> String {
 
 pub(super) fn encode(text: &str) -> String {
     utf8_percent_encode(text, PLAIN).to_string()
+}
+
+/// The class of an element with the name of a record within a sentence.
+pub(super) const WITHIN: &str = "within";
+
+/// Renders a link to a record, under its name, which [`super::names`] writes into the page.
+pub(super) fn render_entity_link(id: &str) -> Html {
+    html! { a href=(entity_path(id)) data-record=(encode(id)) { (guess_name(id)) } }
+}
+
+/// Renders the name of a record.
+pub(super) fn render_name(id: &str) -> Html {
+    html! { span data-record=(encode(id)) { (guess_name(id)) } }
+}
+
+/// Renders the name of a record within a sentence. `unknown` stays if there is no such record.
+pub(super) fn render_within(id: &str, unknown: &str) -> Html {
+    html! { span class=(WITHIN) data-record=(encode(id)) { (unknown) } }
+}
+
+/// Names a record by its id alone.
+pub(super) fn guess_name(id: &str) -> String {
+    let (kind, key) = id.split_once('/').unwrap_or((id, ""));
+    let noun = capitalize(&to_noun(kind));
+    if key.is_empty() || key.contains(':') || has_hash(key) { noun } else { format!("{noun} {key}") }
+}
+
+pub(super) fn capitalize(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
 /// Returns the path of the search for all entities with a correlation id.

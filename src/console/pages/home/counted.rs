@@ -49,7 +49,8 @@ fn to_address(process: &str, days: &DayRange, figure: &CountedFigure) -> String 
         CountedFigure::Took(milestone, from, to) => (
             "took",
             &**milestone,
-            format!("&at_least={from}{}", to.map_or_default(|to| format!("&below={to}"))),
+            Some(from).filter(|from| **from > 0).map_or_default(|from| format!("&at_least={from}"))
+                + &to.map_or_default(|to| format!("&below={to}")),
         ),
     };
     let of = if of.is_empty() { String::new() } else { format!("&of={}", encode(of)) };
@@ -136,7 +137,8 @@ pub(super) async fn show(
     let rows = load_rows(&backend, found.items, |record| &record.id).await?;
     let (shown, CountedQuery { process, days, figure, .. }) = (ColumnSet::of(&rows, true), &query);
     let names =
-        load_names(&backend, rows.iter().map(|(record, _)| record.id.clone()).collect::<Vec<_>>()).await;
+        load_names(&*backend.operate, rows.iter().map(|(record, _)| record.id.clone()).collect::<Vec<_>>())
+            .await;
     let title = format!("{} {}", capitalize(&pluralize(process)), describe(figure, &found.words));
     let content = html! {
         nav.crumbs aria-label="Breadcrumb" { a href={ "/?process=" (encode(process)) } { "Home" } span { "/" } (capitalize(&pluralize(process))) }

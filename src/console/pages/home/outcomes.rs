@@ -9,6 +9,7 @@ use crate::pages::calendar::shorten_day;
 use crate::pages::charts::{Plot, PlotPoint, divide, draw_meter, round_up, to_float};
 use crate::pages::figures::format_share;
 use crate::pages::inbox::format::{capitalize, format_count, format_number, pluralize};
+use crate::pages::plain::to_heading;
 use crate::pages::words::to_words;
 
 const HEIGHT: f64 = 140.0;
@@ -163,7 +164,7 @@ fn render_stops(outcomes: &ProcessOutcomes) -> Html {
         @if now.stops > 0 {
             ul.reasons {
                 @for (place, cause) in outcomes.causes.iter().take(CAUSES_MAX).enumerate() { li {
-                    a.figure href=(link(Some(&cause.key))) { (capitalize(&cause.title)) }
+                    a.figure href=(link(Some(&cause.key))) { (to_heading(&cause.title)) }
                     strong.num { (format_number(cause.count)) }
                     (draw_meter(divide(cause.count, now.stops).unwrap_or(0.0), if place == 0 { "t3" } else { "t2" }))
                 } }

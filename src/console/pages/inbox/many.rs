@@ -16,10 +16,10 @@ use crate::operations::to_problem;
 use crate::pages::decide::{self, ASK, BACK, REASON, SET, SubmittedValues};
 use crate::pages::exceptions::needs_confirmation;
 use crate::pages::layout::{ErrorPage, HtmlPage};
-use crate::pages::names::{guess_name, render_name};
 use crate::pages::plain::render_plain;
 use crate::pages::row_offer::render_offers;
 use crate::pages::visitor::{Decider, Visitor};
+use crate::pages::words::{guess_name, render_name};
 pub(in crate::pages) use decision::retry_each_on_newest;
 pub(super) use decision::{decide, retry_each};
 

@@ -327,7 +327,7 @@ async fn records_are_listed_with_their_total_and_filters_that_are_links() {
     let shown = [
         "5,018 records",
         "href=\"/entities/order/SO%2C1\"",
-        "<td>tax &lt;hold&gt;</td>",
+        "<td>Tax &lt;hold&gt;</td>",
         "<option value=\"tax_&lt;hold&gt;\" selected>tax &lt;hold&gt; (5,018)</option>",
         "<option value=\"1d\" selected>1 day</option>",
         &format!("href=\"/records.csv?{query}\""),
