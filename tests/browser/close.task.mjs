@@ -131,7 +131,8 @@ await play({
     await sign();
     await region(page, 'Sign-off').getByText('Signed off by boris').waitFor();
     assert.equal(office.cli('close', '--changes').status, 0);
-    await navigate(page, 'Activity');
+    await navigate(page, 'Reports');
+    await page.getByRole('main').getByRole('link', { name: 'Activity' }).first().click();
     await page.getByText('Both payers are asked').waitFor();
     await page.close();
   },

@@ -135,7 +135,8 @@ await play({
     await inspect(page, 'report');
 
     const auditor = await openAs('viewer', { javaScriptEnabled: false });
-    await navigate(auditor, 'Evidence');
+    await navigate(auditor, 'Reports');
+    await auditor.getByRole('main').getByRole('link', { name: 'Evidence' }).first().click();
     const key = await download(auditor.getByRole('link', { name: 'Download public key' }), join(office.folder, 'key.pem'));
     await verify(auditor, file);
     await auditor.getByRole('status').getByText('genuine and unchanged').waitFor();

@@ -115,7 +115,7 @@ impl SearchFields {
                     );
                 }
                 None if field.contains('.') => {
-                    add_whole(value.as_text().unwrap_or_default(), field, &mut found)
+                    add_whole(value.as_text().unwrap_or_default(), field, &mut found);
                 }
                 None => add_value(value, field, &mut found),
             }
