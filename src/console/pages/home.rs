@@ -13,6 +13,7 @@ use super::calendar::spell_day;
 use super::icons::icon;
 use super::layout::{ErrorPage, HtmlPage};
 use super::navigation::reuse_counts;
+use super::plain::to_plain;
 use super::visitor::Visitor;
 use super::words::{encode, render_minute};
 use crate::extractors::QueryParams;
@@ -111,7 +112,11 @@ async fn show(
 }
 
 fn render_failure(what: &str, refusal: Refusal) -> Html {
-    html! { p.note.warn { (icon("alert")) span { (what) " cannot be shown now: " (to_problem(refusal).detail()) } } }
+    let why = match refusal {
+        Refusal::Busy { .. } => "Syncline is busy. Try again in a moment.".to_owned(),
+        other => to_plain(to_problem(other).detail()),
+    };
+    html! { p.note.warn { (icon("alert")) span { (what) " cannot be shown now. " (why) } } }
 }
 
 fn render_outcomes(read: &Outcomes) -> Html {

@@ -19,8 +19,9 @@ use crate::{OperationsService, store_refusal};
 /// The length of a period, in days.
 pub(super) const DAYS: usize = 30;
 
-/// The time for which a page waits for a new reading.
+/// The time for which a page waits for a new reading: if it has an older one, and if it has none.
 const PATIENCE: Duration = Duration::from_millis(150);
+const FIRST_PATIENCE: Duration = Duration::from_secs(1);
 
 /// An older reading is not shown.
 const AGE_MAX: Duration = Duration::from_mins(15);
@@ -108,10 +109,14 @@ impl DailyCountCache {
         self.requests.send_modify(|requests| *requests += 1);
         let (number, mut turns) = (*self.requests.borrow(), self.turn.subscribe());
         let is_ready = |turn: &CounterTurn| turn.is_slow || turn.requests >= number;
-        let _ = timeout(PATIENCE, turns.wait_for(is_ready)).await.is_ok();
+        let is_usable = |reading: &Arc<CounterReading>| {
+            now.since(reading.at) <= AGE_MAX && day_of(reading.at) >= day_of(now)
+        };
+        let has_one = self.turn.borrow().reading.as_ref().is_some_and(is_usable);
+        let _ =
+            timeout(if has_one { PATIENCE } else { FIRST_PATIENCE }, turns.wait_for(is_ready)).await.is_ok();
         let CounterTurn { reading, problem, .. } = self.turn.borrow().clone();
-        let reading =
-            reading.filter(|reading| now.since(reading.at) <= AGE_MAX && day_of(reading.at) >= day_of(now));
+        let reading = reading.filter(is_usable);
         match (reading, problem) {
             (None, Some(problem)) => Err(problem),
             (reading, _) => Ok(reading),
