@@ -1,5 +1,5 @@
 // Takes the pictures of the README and the manual. Run it as office.mjs describes, with LOCALES=en-US and PICTURES=REPOSITORY/docs/pictures.
-// The picture of the tie-out is of `scripts/real tie-out --keep`.
+// The picture of the tie-out is of `scripts/real tie-out --keep`, and that of the home page of `syncline demo`.
 import { join } from 'node:path';
 import { play, until } from './office.mjs';
 
@@ -26,6 +26,6 @@ await play({
     await take('processes', 'processes/order');
     await office.api('connectors/accounts/pause', { reason: 'upgrade', until: '2h' });
     await office.waitFor(await office.order(), 'posting');
-    await take('systems', 'systems');
+    await take('systems', 'systems/accounts');
   },
 });
