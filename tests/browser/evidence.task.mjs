@@ -180,7 +180,9 @@ await play({
     await until('the node has restarted', () => office.api('activity?verb=deploy').then(({ items }) => items.length === 2, () => false));
     const { hash } = await office.api('integration');
     await page.goto(`${office.home}/activity?verb=deploy`);
-    assertHas(await readRow(page, 'a new buyer'), 'admin', `→ ${hash}`);
-    assertHas(await readRow(page, 'node-1'), `started with integration ${hash}`);
+    assertHas(await readRow(page, 'a new buyer'), 'admin');
+    assertHas(await readRow(page, 'node-1'), 'started with integration', hash.slice(-4));
+    const sheet = await download(page.getByRole('link', { name: 'Download CSV' }), join(office.folder, 'deployments.csv'));
+    assertHas(readFileSync(sheet, 'utf8'), `-> ${hash}`, `started with integration ${hash}`);
   },
 }, { adapt, settings: ['audit.heads_every=2s'] });
