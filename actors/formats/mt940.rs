@@ -174,6 +174,7 @@ fn read_statement(
         entries,
         former_account: None,
         has_own_ids: false,
+        is_account_assumed: false,
     })
 }
 

@@ -98,6 +98,10 @@ fn is_number(cell: &str) -> bool {
     read_number(cell.trim_end_matches('%')).is_some()
 }
 
+fn has_digit(cell: &str) -> bool {
+    cell.contains(|letter: char| letter.is_ascii_digit())
+}
+
 fn is_address(cell: &str) -> bool {
     cell.contains('@') && !cell.contains(' ')
 }
@@ -158,7 +162,6 @@ fn find_start(rows: &[Row], is_name: &dyn Fn(&str) -> bool) -> (usize, bool) {
         let most = (0..rows.len()).map(|place| count_filled(&place)).max().unwrap_or_default();
         let first = (0..rows.len()).find(|place| count_filled(place) * 2 > most).unwrap_or_default();
         // Names have no digits, and codes mostly do.
-        let has_digit = |cell: &str| cell.contains(|letter: char| letter.is_ascii_digit());
         return (
             first,
             rows.get(first).is_some_and(|row| count_names(&first) > 0 || !list_filled(row).any(has_digit)),
@@ -174,8 +177,17 @@ fn find_start(rows: &[Row], is_name: &dyn Fn(&str) -> bool) -> (usize, bool) {
             && unnamed * 3 <= values.len()
             && list_filled(row).filter(|cell| is_value(cell)).count() * 8 < filled
     };
-    if let Some(place) = (0..first).rfind(has_names) {
-        return (place, true);
+    match (0..first).rfind(has_names) {
+        Some(place) if list_filled(data).any(is_day) => return (place, true),
+        // Only some codes are numbers, so the rows above the first number may be data too.
+        Some(last) => {
+            let full =
+                (0..=last).filter(|place| has_names(place) && count_filled(place) >= count_filled(&last));
+            let top = full.min_by_key(|place| Reverse(count_names(place))).unwrap_or(last);
+            let codes = list_filled(&rows[top]).filter(|cell| has_digit(cell)).count();
+            return (top, count_names(&top) > 0 || codes * 2 < count_filled(&top));
+        }
+        None => {}
     }
     let is_alike = |place: &usize| {
         rows[*place].cells.len() == data.cells.len()

@@ -112,6 +112,8 @@ pub struct BankStatement {
     pub(crate) former_account: Option<String>,
     /// True if the former ids of its entries are to be their ids.
     pub(crate) has_own_ids: bool,
+    /// True if the file does not name the account, so that it is that of its layout.
+    pub(crate) is_account_assumed: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -387,6 +389,7 @@ impl BankStatement {
             entries: Vec::new(),
             former_account: None,
             has_own_ids: false,
+            is_account_assumed: false,
         }
     }
 
@@ -398,6 +401,19 @@ impl BankStatement {
     /// Returns the key that its account had before it was declared, if that was another.
     pub fn former_account_key(&self) -> Option<String> {
         self.former_account.as_deref().map(|account| self.to_key(account))
+    }
+
+    /// Returns true if its file does not name its account.
+    #[doc(hidden)]
+    pub fn is_account_assumed(&self) -> bool {
+        self.is_account_assumed
+    }
+
+    /// Makes it a statement of the account that a person has named.
+    #[doc(hidden)]
+    pub fn move_to(&mut self, account: &str) {
+        account.clone_into(&mut self.account);
+        self.is_account_assumed = false;
     }
 
     fn to_key(&self, account: &str) -> String {

@@ -6,6 +6,7 @@
 //! A request carries the file and all choices, so nothing is kept between the steps, and any node can take the next.
 
 mod accounts;
+mod doubts;
 mod records;
 mod statements;
 

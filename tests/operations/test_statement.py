@@ -17,14 +17,14 @@ DOUBTFUL = [
     ),
     (
         "Direction,Created on,Source fee amount,Source name,Source amount (after fees),Reference\n"
-        "OUT,2026-12-14,0.06,Us,35.00,Paper\nIN,2026-12-15,0.50,Globex Ltd,20.00,INV-2",
+        "OUT,2026-12-16,0.06,Us,35.00,Paper\nIN,2026-12-17,0.50,Globex Ltd,20.00,INV-2",
         "Which column has the amount",
         "E=amount currency=EUR",
         ["-35.00 EUR", "20.00 EUR"],
     ),
     (
         "Datum,Empfänger,Verwendungszweck,Betrag (EUR),Betrag (Fremdwährung),Fremdwährung\n"
-        "2026-12-15,Globex Ltd,INV-2,20.00,22.10,USD",
+        "2026-12-18,Globex Ltd,INV-2,20.00,22.10,USD",
         "Which rows are money in",
         "signs=credit",
         ["20.00 EUR"],
@@ -36,6 +36,14 @@ def answer(site, table, choices="", *more):
     """Runs the importer with `choices`, which have spaces between them."""
     (site.folder / "table.csv").write_text(table)
     return site.report("import table.csv", *(f"--set={choice}" for choice in choices.split()), *more)
+
+
+def choose(report, label):
+    """Returns the choices of an answer to the only question of an import that has stored nothing."""
+    assert report["stage"] == "checked", report
+    [question] = report["questions"]
+    [choices] = (one["choices"] for one in question["answers"] if one["label"] == label)
+    return [f"--set={key}={value}" for key, value in choices.items()]
 
 
 def import_table(site, table, *more):
@@ -144,3 +152,41 @@ class Statement(unittest.TestCase):
             # The invoice that the refund names is still open.
             ordinary = f"{head}{day},Acme GmbH,{invoices[0]},200.00,EUR,K"
             self.assertEqual(import_table(site, ordinary)["booked"], 1)
+
+    def test_lines_are_not_booked_again_under_another_name_of_their_account(self):
+        with Site("embedded") as site:
+            site.open()
+            invoice, iban = bill(site, 0), "FR1420041010050500013M02606"
+            table = f"Date;Text;Debit EUR;Credit EUR\n{time.strftime('%F')};{invoice};;10,00\n"
+            self.assertEqual(answer(site, table, "account=Paris", "--yes")["stage"], "imported")
+            wait_for_layout(site, table, "paris")
+
+            # The file names the account, and then a person does.
+            for text, choices in [(f"Account;{iban}\n\n{table}", ""), (table, f"layout=new account={iban}")]:
+                asked = answer(site, text, choices, "--yes")
+                self.assertEqual([one["label"] for one in asked["questions"][0]["answers"] if one["is_likely"]], ["It is Paris"])
+                same = answer(site, text, choices, *choose(asked, "It is Paris"), "--yes")
+                self.assertEqual((same["counts"], same["accounts"][0]["account"]), ({"known": 1}, "Paris"))
+            wait_for_layout(site, table, "paris_2")
+
+            asked = answer(site, f"Account;{iban}\n\n{table}", "", "--yes")
+            other = answer(site, f"Account;{iban}\n\n{table}", "", *choose(asked, "It is another account"), "--yes")
+            self.assertEqual((other["stage"], other["accounts"][0]["account"]), ("imported", iban))
+            self.assertNotIn("known", other["counts"])
+
+    def test_a_table_of_a_shared_layout_or_with_days_in_the_future_is_a_question(self):
+        with Site("embedded") as site:
+            site.open()
+            ibans, head = ["DE89370400440532013000", "DE02100100100006820101"], "Date;Text;Debit EUR;Credit EUR\n"
+            for number, iban in enumerate(ibans):
+                table = f"Account;{iban}\n\n{head}2026-12-1{number};Rent;35,00;\n"
+                self.assertEqual(answer(site, table, "", "--yes")["stage"], "imported")
+                wait_for_layout(site, table, ibans[0].lower())
+
+            bare = f"{head}2026-12-14;Fee;5,00;\n"
+            second = answer(site, bare, "", *choose(answer(site, bare, "", "--yes"), ibans[1]), "--yes")
+            self.assertEqual((second["stage"], second["accounts"][0]["account"]), ("imported", ibans[1]))
+
+            ahead = f"Account;{ibans[0]}\n\n{head}{time.strftime('%F', time.gmtime(time.time() + 7 * 86400))};Rent;35,00;\n"
+            confirmed = choose(answer(site, ahead, "", "--yes"), "The days are right")
+            self.assertEqual(answer(site, ahead, "", *confirmed, "--yes")["stage"], "imported")

@@ -195,6 +195,10 @@ fn to_day(year: &str, month: &str, day: &str) -> Option<Date> {
         (4, year) => year,
         _ => return None,
     };
+    // Three digits are the thousands of an amount, as in `1 022,94`.
+    if day.len() > 2 || (month.len() > 2 && is_digits(month)) {
+        return None;
+    }
     let month = month.parse().ok().or_else(|| {
         let place = MONTHS
             .iter()

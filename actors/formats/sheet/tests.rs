@@ -122,3 +122,24 @@ fn a_lookup_table_is_recognized_by_the_values_that_it_has() {
         );
     }
 }
+
+#[test]
+fn a_code_that_is_a_number_does_not_make_the_row_above_it_the_names() {
+    for (text, names, rows) in [
+        ("SKU;Tryton\nLAMP;L-100\n00123;TEA", "SKU Tryton", 2),
+        ("SKU;Tryton\nLAMP;LIGHT\nMUG;CUP\n00123;TEA", "SKU Tryton", 3),
+        ("Products;;\n;;\nShop;Text;ERP\nLAMP;Lamp;L-100\n00123;Tea;TEA", "Shop Text ERP", 2),
+        ("Products;January\nSKU;Tryton\n00123;TEA", "SKU Tryton", 1),
+        ("LAMP;L-100\n00123;TEA", "", 2),
+    ] {
+        let sheet = Sheet::read(text.as_bytes(), &TableChoices::new(), &|name| name == "SKU");
+        assert_eq!((&*sheet.list_names().join(" "), sheet.list_rows().count()), (names, rows), "{text}");
+    }
+}
+
+#[test]
+fn an_amount_with_thousands_is_no_day() {
+    for cell in ["1 022,94", "1,012.05", "1.001,10", "1 001 012,00", "1.002.010"] {
+        assert!(!is_day(cell) && is_number(cell), "{cell}");
+    }
+}

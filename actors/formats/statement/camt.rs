@@ -264,6 +264,7 @@ impl CamtReader {
             entries: open.into_iter().map(|one| one.finish(xml)).collect::<Result<_, _>>()?,
             former_account: None,
             has_own_ids: false,
+            is_account_assumed: false,
         });
         Ok(())
     }

@@ -291,6 +291,29 @@ impl BookingDay {
         Some(())
     }
 
+    /// Returns true if no entry is known.
+    #[doc(hidden)]
+    pub fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    /// Returns the number of entries of `part` whose amounts it has too, and the number of all. Texts differ between layouts.
+    #[doc(hidden)]
+    pub fn count_shared(&self, part: &DayPart<'_>) -> (usize, usize) {
+        let mut left = HashMap::<Decimal, usize>::new();
+        for entry in &self.entries {
+            *left.entry(entry.amount).or_default() += 1;
+        }
+        let mut shared = 0;
+        for entry in &part.facts {
+            if let Some(count) = left.get_mut(&entry.amount).filter(|count| **count > 0) {
+                *count -= 1;
+                shared += 1;
+            }
+        }
+        (shared, part.facts.len())
+    }
+
     /// Returns the number of entries that were notified and are in no statement yet; `None` if none was ever notified.
     pub fn count_unconfirmed(&self) -> Option<usize> {
         let count = self.entries.iter().filter(|entry| entry.is_unconfirmed()).count();

@@ -483,3 +483,17 @@ fn a_settlement_file_gets_a_layout_from_its_sums_and_words() {
         ["charge 100.00", "refund -20.00", "payout -77.50"]
     );
 }
+
+#[test]
+fn a_direction_is_likely_only_if_the_file_shows_it() {
+    for (title, rows, likely) in [
+        ("Kreditkartenabrechnung Visa\n", "Text;Amount EUR|Paper;22,94|Gutschrift;-5,00", None),
+        ("", "Text;Amount EUR|Paper;22,94|Gutschrift;-5,00", None),
+        ("", "Text;Amount EUR|Paper;22,94|Thank you;-5,00", Some("A minus is money in")),
+    ] {
+        let table = format!("{title}{}", write_table(rows));
+        let questions = examine(table.as_bytes(), &TableChoices::new()).1.questions;
+        let marked = questions[0].answers.iter().find(|answer| answer.is_likely);
+        assert_eq!(marked.map(|answer| &*answer.label), likely, "{table}");
+    }
+}

@@ -244,6 +244,7 @@ pub(super) fn read(
         let empty = BankStatement {
             former_account: former.map(|former| account.replacen(&layout.account, former, 1)),
             has_own_ids: layout.is_plain,
+            is_account_assumed: is_unnamed && account == layout.account,
             ..BankStatement::new(StatementKind::Table, account, currency)
         };
         add_account(&mut file, &empty, rows)?;

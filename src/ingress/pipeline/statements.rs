@@ -48,6 +48,9 @@ const INLINE_BYTES_MAX: usize = 256 << 10;
 /// The member of `chain.checked` with the days and sums of a file. The process does not read it.
 const SUMMARY: &str = "summary";
 
+/// The member of `chain.checked` with the format or the layout of a file. The process does not read it.
+const READ_AS: &str = "read_as";
+
 /// The last messages of an account among which its statements are looked for. Each day with a balance has one.
 const SEARCHED_MAX: usize = 400;
 
@@ -176,6 +179,7 @@ impl VerifiedRequest<'_> {
                 ("currency", Value::from(statement.currency())),
                 ("owner", Value::from(&*self.receiver.source.owner.team)),
                 (SUMMARY, summary.unwrap_or_default()),
+                (READ_AS, Value::from(&*file.read_as)),
             ]);
             let id = format!("check:{}", hex::encode(hash.finalize()));
             self.send_own_event(&chain, id, "chain.checked", data).await?;
@@ -308,6 +312,21 @@ impl Ingress {
             }
         }
         Ok(statements)
+    }
+
+    /// Returns true if one of the last statements of the account whose chain has `seq` messages was read in this way.
+    ///
+    /// # Errors
+    /// The store does not answer.
+    #[doc(hidden)]
+    pub async fn was_read_as(&self, chain: &EntityId, seq: u64, read_as: &str) -> Result<bool, DeliverError> {
+        for seq in (1..=seq).rev().take(SEARCHED_MAX) {
+            let Some(message) = self.messages.read(chain, seq).await? else { continue };
+            if message.body.data().and_then(|data| data.get(READ_AS)?.as_text()) == Some(read_as) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Reads a quarantined file of statements like a new one. Lines that cannot be delivered go to quarantine by themselves.

@@ -31,6 +31,9 @@ const KEPT_FOR_OFFER: Duration = Duration::from_secs(30);
 const PAGE_WAIT: Duration = Duration::from_secs(12);
 const OFFER_WAIT: Duration = Duration::from_secs(4);
 
+/// Maximum number of checks by which the refused rows of a file are found.
+const HALVINGS_MAX: usize = 400;
+
 /// Number of lists that are read at once.
 const AT_ONCE: usize = 3;
 
@@ -164,8 +167,39 @@ impl OperationsService {
 
     /// Refuses a value that the lists of its table's systems lack. A list that cannot be read refuses nothing.
     pub(super) async fn check_chosen(&self, planned: &[ConsoleEdit]) -> Result<(), Refusal> {
+        self.check_listed(planned, &[KEPT_FOR_PAGE, Duration::ZERO]).await
+    }
+
+    /// Returns the place of each change that saving would refuse, with the reason. It halves them, so it stops early if there are many.
+    pub(crate) async fn list_refused_rows(
+        &self,
+        changes: &[RowChange],
+    ) -> Result<BTreeMap<usize, String>, Refusal> {
+        let (mut refused, mut open) = (BTreeMap::new(), vec![(0, changes)]);
+        for round in 0..HALVINGS_MAX {
+            let Some((first, some)) = open.pop().filter(|(_, some)| !some.is_empty()) else { break };
+            let checked = match self.plan_edits(some).await {
+                Ok(planned) if round == 0 => self.check_chosen(&planned).await,
+                Ok(planned) => self.check_listed(&planned, &[KEPT_FOR_PAGE]).await,
+                Err(refusal) => Err(refusal),
+            };
+            match checked {
+                Ok(()) | Err(Refusal::Conflict(_)) => {}
+                Err(Refusal::Malformed(why)) if some.len() == 1 => refused.extend([(first, why)]),
+                Err(Refusal::Malformed(_)) => {
+                    let (upper, lower) = some.split_at(some.len() / 2);
+                    open.extend([(first + upper.len(), lower), (first, upper)]);
+                }
+                Err(refusal) => return Err(refusal),
+            }
+        }
+        Ok(refused)
+    }
+
+    /// Like [`Self::check_chosen`], with lists of these `ages` one after the other.
+    async fn check_listed(&self, planned: &[ConsoleEdit], ages: &[Duration]) -> Result<(), Refusal> {
         for ((text, systems), mut values) in self.deployments.tables.list_chosen(planned) {
-            for kept_for in [KEPT_FOR_PAGE, Duration::ZERO] {
+            for kept_for in ages.iter().copied() {
                 for system in systems {
                     match self.read_list(system, &text, (kept_for, PAGE_WAIT)).await.1 {
                         Ok(Some(offer)) => {

@@ -8,7 +8,7 @@ use syncline_model::builtin::STATEMENT_CHAIN;
 use crate::{OperationsService, to_refusal};
 
 /// Maximum number of accounts, and of the statements that are listed for each.
-const ACCOUNTS_MAX: usize = 200;
+pub(super) const ACCOUNTS_MAX: usize = 200;
 const STATEMENTS_MAX: usize = 12;
 
 impl OperationsService {

@@ -101,6 +101,22 @@ fn compare_rows(
     (file.rows.iter().map(compare).collect(), changes)
 }
 
+/// Refuses the changes at the places in `refused`. Each result that is under way has one change.
+fn leave_out(
+    results: &mut [(LineFate, String)],
+    changes: &mut Vec<RowChange>,
+    refused: &BTreeMap<usize, String>,
+) {
+    for (place, result) in results.iter_mut().filter(|(fate, _)| *fate == LineFate::UnderWay).enumerate() {
+        if let Some(why) = refused.get(&place) {
+            *result = (LineFate::Refused, why.clone());
+        }
+    }
+    for place in refused.keys().rev() {
+        changes.remove(*place);
+    }
+}
+
 /// Says what a trial of changed rows on recent orders has shown.
 async fn describe_trial(
     tables: &dyn OperateTables,
@@ -117,11 +133,14 @@ async fn describe_trial(
         (TrialEnd::GoesOn, "would go on"),
     ];
     let effects = ends.into_iter().filter(|(end, _)| !list(*end).is_empty());
-    let effects = effects
-        .map(|(end, words)| format!("With these rows, these orders {words}: {}.", list(end).join(", ")));
-    Ok(effects
+    let mut notes: Vec<_> = effects
+        .map(|(end, words)| format!("With these rows, these orders {words}: {}.", list(end).join(", ")))
         .chain(trial.trouble.iter().map(|why| format!("The rows were not tried on all recent orders: {why}")))
-        .collect())
+        .collect();
+    if notes.is_empty() {
+        notes.push("The trial has found no recent order that these rows would change.".to_owned());
+    }
+    Ok(notes)
 }
 
 impl OperationsService {
@@ -175,7 +194,9 @@ impl OperationsService {
             _ if table.rows.is_empty() || table.fields.is_empty() => Vec::new(),
             None => self.ingress.import_records(who, (&target.key, &file.id), &table, is_preview).await?,
             Some((tables, lookup)) => {
-                let (results, changes) = compare_rows(lookup, &saved, &table);
+                let (mut results, mut changes) = compare_rows(lookup, &saved, &table);
+                let refused = self.list_refused_rows(&changes).await?;
+                leave_out(&mut results, &mut changes, &refused);
                 if !changes.is_empty() && !is_preview {
                     let review = submit_until_checked(|| tables.save_rows(who, &changes)).await?;
                     if review.status != DeploymentStatus::Deployed {

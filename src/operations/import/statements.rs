@@ -8,12 +8,13 @@ use syncline_formats::BodyFormat;
 use syncline_formats::sheet::{RecordKind, Sheet, TableField};
 use syncline_ingress::{StatementUpload, UploadResult};
 
+use super::doubts::list_moved;
 use super::{add_likely, open_table, run_aside, submit_until_checked, sum_up};
 use crate::OperationsService;
 
 /// The choice that names a saved layout, and its value for none of them.
-const LAYOUT: &str = "layout";
-const NEW: &str = "new";
+pub(super) const LAYOUT: &str = "layout";
+pub(super) const NEW: &str = "new";
 
 /// The account of a preview, until a person has named it.
 const UNNAMED: &str = "New account";
@@ -71,7 +72,7 @@ fn ask_for_account(format: &BodyFormat, names: &[String]) -> TableQuestion {
 impl OperationsService {
     async fn describe_upload(
         &self,
-        UploadResult { mut report, accounts }: UploadResult,
+        UploadResult { mut report, accounts, .. }: UploadResult,
         is_preview: bool,
     ) -> TableImport {
         // The lines are stored, so a node that is restarting for a new layout still has a result to give.
@@ -110,7 +111,8 @@ impl OperationsService {
             content: ask.content.clone(),
         };
         let is_new = chosen.is_some_and(|layout| layout == NEW);
-        let known = self.ingress.upload_statements(who, &upload, None).await?;
+        let moved = list_moved(&ask.choices);
+        let known = self.ingress.upload_statements(who, &upload, None, &moved).await?;
         let is_read = known.report.proposal.is_none()
             && (target.kind == ImportKind::Statement || known.accounts.is_empty());
         if !is_new && !known.report.choices.is_empty() {
@@ -120,11 +122,15 @@ impl OperationsService {
             });
         }
         if !is_new && is_read {
+            let has_layout = known.report.read_as.starts_with("the layout");
+            if let Some(question) = self.doubt_statements(&known, &ask.choices, has_layout).await? {
+                return Ok(TableImport { questions: vec![question], has_layout, ..TableImport::default() });
+            }
             upload.is_preview = ask.is_preview;
             let result = if ask.is_preview {
                 known
             } else {
-                self.ingress.upload_statements(who, &upload, None).await?
+                self.ingress.upload_statements(who, &upload, None, &moved).await?
             };
             return Ok(self.describe_upload(result, ask.is_preview).await);
         }
@@ -168,7 +174,9 @@ impl OperationsService {
         let Some(mut layout) = layout else {
             return Ok(TableImport { view: Some(view), questions, account, ..TableImport::default() });
         };
-        if account.as_deref().is_some_and(|account| to_name(account).is_empty()) {
+        let moved = list_moved(&ask.choices);
+        let is_unnamed = account.as_deref().is_some_and(|account| to_name(account).is_empty());
+        if is_unnamed {
             UNNAMED.clone_into(&mut layout.account);
             let why = "Write its IBAN or number as the bank's other files have it, or else a name in Latin letters.";
             questions.extend(
@@ -188,7 +196,23 @@ impl OperationsService {
             .unwrap_or(base);
         layout.supersede(format.list_layouts());
         let text = layout.to_yaml(&name);
-        let result = self.ingress.upload_statements(who, &upload, Some(&text)).await?;
+        let result = self.ingress.upload_statements(who, &upload, Some(&text), &moved).await?;
+        if questions.is_empty()
+            && !is_unnamed
+            && let Some(mut question) = self.doubt_statements(&result, &ask.choices, false).await?
+        {
+            // The layout is saved for the account that gets the lines.
+            for answer in question.answers.iter_mut().filter(|_| account.is_some()) {
+                let named = list_moved(&answer.choices).into_values();
+                answer.choices.extend(named.map(|name| ("account".to_owned(), name)));
+            }
+            return Ok(TableImport {
+                view: Some(view),
+                questions: vec![question],
+                account,
+                ..TableImport::default()
+            });
+        }
         let mut import = self.describe_upload(result, true).await;
         if !ask.is_preview && questions.is_empty() && import.lines.iter().any(|line| !line.amount.is_empty())
         {
@@ -197,7 +221,10 @@ impl OperationsService {
             if review.status == DeploymentStatus::Deployed {
                 upload.is_preview = false;
                 import = self
-                    .describe_upload(self.ingress.upload_statements(who, &upload, Some(&text)).await?, false)
+                    .describe_upload(
+                        self.ingress.upload_statements(who, &upload, Some(&text), &moved).await?,
+                        false,
+                    )
                     .await;
             } else {
                 (import.stage, import.deployment) = (ImportStage::Waiting, review.id);

@@ -256,16 +256,14 @@ impl<'g> TableGuess<'g> {
         } else {
             [("All are money in", "was received"), ("All are money out", "was paid")]
         };
-        let is_card = self.table.resembles_card(&written)
-            || amount.marks_only_credits()
-            || amount.find_named_side() == Some(true);
-        let is_repaid = self.table.list_signs_beside(&written, REPAYMENT).contains(&true);
-        let likely = if amount.has_minus() {
-            Some(if is_repaid { "debit" } else { "credit" })
+        // People follow a mark, so what is only usual gets none.
+        let is_shown = if amount.has_minus() {
+            let repaid = self.table.list_signs_beside(&written, REPAYMENT);
+            repaid.contains(&true) && !repaid.contains(&false)
         } else {
-            is_card.then_some("debit")
+            amount.marks_only_credits() || amount.find_named_side() == Some(true)
         };
-        let likely = likely.filter(|_| pairings.is_none() && why != CONTRADICTED);
+        let likely = (is_shown && pairings.is_none() && why != CONTRADICTED).then_some("debit");
         let whole = ["credit", "debit"].into_iter().zip(ways).map(|(meaning, (label, way))| {
             TableAnswer::new(label, example(way), [("signs".to_owned(), meaning)])
                 .favour(likely == Some(meaning))

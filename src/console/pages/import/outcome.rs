@@ -177,7 +177,7 @@ pub(super) fn render_totals(
                 div.buttons {
                     @if can_go_on && (count > 0 || is_open) {
                         button.first.grows.needs-answer[is_open] name="step" value="import" {
-                            "Import" @if count > 0 { " " (format_count(count, unit)) }
+                            "Import" @if new > 0 { " " (format_count(count, unit)) } @else if count > 0 { " again, with no new line" }
                         }
                     }
                     a.button href=(find_area(import.target.as_ref().map(|target| target.kind)).0) { "Cancel" }

@@ -12,6 +12,7 @@ use syncline_model::id::EntityId;
 use syncline_model::value::Value;
 
 use super::{LINES_AT_ONCE, VerifiedRequest};
+use crate::Ingress;
 
 /// The records of a `statement_day`, as far as they are read.
 #[derive(Default)]
@@ -252,5 +253,39 @@ impl<'f> FileDays<'f> {
             }
         }
         Ok(lines)
+    }
+}
+
+impl Ingress {
+    async fn read_day(&self, account: &str, day: &str) -> Result<BookingDay, DeliverError> {
+        let (day, mut stored) =
+            (EntityId::new(STATEMENT_DAY, &format!("{account}:{day}"))?, StoredDay::default());
+        while let Some(message) = self.messages.read(&day, stored.seq + 1).await? {
+            stored.add(&day, message.body.data())?;
+        }
+        Ok(stored.known)
+    }
+
+    /// Compares a statement with the days that the account `other` has, and its `own` does not have yet. Both are keys of chains.
+    /// Returns the number of its entries that `other` has too, and the number of all on those days. O(days) reads.
+    ///
+    /// # Errors
+    /// The store does not answer.
+    #[doc(hidden)]
+    pub async fn count_shared_entries(
+        &self,
+        statement: &BankStatement,
+        own: &str,
+        other: &str,
+    ) -> Result<(usize, usize), DeliverError> {
+        let (mut shared, mut compared) = (0, 0);
+        for part in &statement.split_days() {
+            let known = self.read_day(other, &part.day()).await?;
+            if !known.is_empty() && self.read_day(own, &part.day()).await?.is_empty() {
+                let (some, all) = known.count_shared(part);
+                (shared, compared) = (shared + some, compared + all);
+            }
+        }
+        Ok((shared, compared))
     }
 }

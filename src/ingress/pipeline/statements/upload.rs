@@ -46,7 +46,12 @@ pub struct UploadResult {
     pub report: StatementReport,
     /// The sums and balances of each account.
     pub accounts: Vec<AccountSummary>,
+    /// What was read.
+    pub files: Vec<StatementFile>,
 }
+
+/// The accounts that a person has named, by the keys of those that a file is read with.
+type MovedAccounts = BTreeMap<String, String>;
 
 /// The lines of an upload so far.
 #[derive(Default)]
@@ -259,19 +264,21 @@ impl Ingress {
         who: &Principal,
         upload: StatementUpload,
     ) -> Result<StatementReport, Refusal> {
-        Ok(self.upload_files(who, &upload, None).await?.1)
+        Ok(self.upload_files(who, &upload, None, &MovedAccounts::new()).await?.1)
     }
 
-    /// Like [`Ingress::import_statements`]. With `layout`, the text of a file for `banks/`, a table is read by that.
+    /// Like [`Ingress::import_statements`]. With `layout`, the text of a file for `banks/`, a table is read by that. `moved` has the
+    /// accounts that a person has named, by the keys of those that they replace.
     #[doc(hidden)]
     pub async fn upload_statements(
         &self,
         who: &Principal,
         upload: &StatementUpload,
         layout: Option<&str>,
+        moved: &MovedAccounts,
     ) -> Result<UploadResult, Refusal> {
-        let (files, report) = self.upload_files(who, upload, layout).await?;
-        Ok(UploadResult { report, accounts: summarize_accounts(&files) })
+        let (files, report) = self.upload_files(who, upload, layout, moved).await?;
+        Ok(UploadResult { report, accounts: summarize_accounts(&files), files })
     }
 
     async fn upload_files(
@@ -279,6 +286,7 @@ impl Ingress {
         who: &Principal,
         upload: &StatementUpload,
         layout: Option<&str>,
+        moved: &MovedAccounts,
     ) -> Result<(Vec<StatementFile>, StatementReport), Refusal> {
         let receiver = self.choose_statement_source(upload.source.as_deref())?;
         self.rights.check(who, ActionKind::Send, &receiver.source.name, None).await?;
@@ -287,8 +295,9 @@ impl Ingress {
             upload.account = Some(declare_layout(&mut format, layout)?);
         }
         let name = sender::name(&receiver.source.name, &who.0).into();
-        let read =
-            self.take_upload_as(format, receiver, FeedSender { name: &name, by: Some(who) }, &upload).await;
+        let read = self
+            .take_upload_as(format, receiver, FeedSender { name: &name, by: Some(who) }, &upload, moved)
+            .await;
         let (files, report) =
             read.map_err(|error| Refusal::Busy { what: error.to_string(), retry_after: 1 })?;
         let stored = report.lines.iter().filter(|line| line.fate != LineFate::Refused).count();
@@ -312,7 +321,8 @@ impl Ingress {
     ) -> Result<StatementReport, Refusal> {
         let upload =
             StatementUpload { source: source.map(str::to_owned), account: None, is_preview: true, content };
-        let (files, mut report) = self.upload_files(who, &upload, Some(layout)).await?;
+        let (files, mut report) =
+            self.upload_files(who, &upload, Some(layout), &MovedAccounts::new()).await?;
         report.notes = [describe_totals(&files), report.notes].concat();
         Ok(report)
     }
@@ -323,7 +333,8 @@ impl Ingress {
         sender: FeedSender<'_>,
         upload: &StatementUpload,
     ) -> Result<StatementReport, DeliverError> {
-        Ok(self.take_upload_as(receiver.source.preset.format.clone(), receiver, sender, upload).await?.1)
+        let format = receiver.source.preset.format.clone();
+        Ok(self.take_upload_as(format, receiver, sender, upload, &MovedAccounts::new()).await?.1)
     }
 
     async fn take_upload_as(
@@ -332,13 +343,23 @@ impl Ingress {
         receiver: &SourceReceiver,
         sender: FeedSender<'_>,
         upload: &StatementUpload,
+        moved: &MovedAccounts,
     ) -> Result<(Vec<StatementFile>, StatementReport), DeliverError> {
         let _turn = receiver.unpacking.lock().await;
         let (copy, bytes_max) = (upload.clone(), self.body_max(receiver));
         let read = unpack::run_aside(move || Ok(read_statement_files(&format, &copy, bytes_max))).await;
-        let (files, report) = read.unwrap_or_else(|why| {
+        let (mut files, report) = read.unwrap_or_else(|why| {
             (Vec::new(), StatementReport { lines: vec![refuse_line(why)], ..StatementReport::default() })
         });
+        for statement in files.iter_mut().flat_map(|file| file.statements.iter_mut().chain(&mut file.failed))
+        {
+            // A second answer may move the account that the first has named.
+            for _ in 0..2 {
+                if let Some(account) = moved.get(&statement.account_key()) {
+                    statement.move_to(account);
+                }
+            }
+        }
         let (headers, class) =
             (HeaderMap::new(), ServiceClass { latency: Latency::Batch, ..receiver.source.class });
         let request = self.build_request(receiver, sender, (&headers, &receiver.source.preset.format), class);
