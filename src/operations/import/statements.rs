@@ -170,7 +170,7 @@ impl OperationsService {
         let mut questions = std::mem::take(&mut view.questions);
         let has_accounts = view.columns.iter().any(|column| column.role == "account");
         let account = layout.as_ref().map(|layout| layout.account.clone()).or(chosen).unwrap_or_default();
-        let account = Some(account).filter(|_| kind == ImportKind::Statement && !has_accounts);
+        let account = (kind == ImportKind::Statement && !has_accounts).then_some(account);
         let Some(mut layout) = layout else {
             return Ok(TableImport { view: Some(view), questions, account, ..TableImport::default() });
         };

@@ -82,6 +82,10 @@ fn describe_held(line: &ReportedLine, is_stored: bool) -> String {
 fn render_line(line: &ReportedLine, kind: ImportKind, is_stored: bool) -> Html {
     let (amount, currency) = line.amount.split_once(' ').unwrap_or_default();
     let is_out = amount.starts_with('-');
+    let is_settled = kind == ImportKind::Settlement
+        || ["settlement", "payout"].iter().any(|start| line.record.starts_with(start));
+    // A provider is named as its layout is.
+    let name = if is_settled { capitalize(&line.name.replace('_', " ")) } else { line.name.clone() };
     let words = match line.fate {
         LineFate::Refused if amount.is_empty() => {
             return html! { tr { td.is-bad.wraps colspan="4" { (to_sentence(&line.why)) } } };
@@ -91,13 +95,7 @@ fn render_line(line: &ReportedLine, kind: ImportKind, is_stored: bool) -> Html {
         LineFate::Known => "Imported before".to_owned(),
         LineFate::Booked => "Booked".to_owned(),
         LineFate::UnderWay if is_stored => "Being matched".to_owned(),
-        LineFate::UnderWay
-            if kind == ImportKind::Settlement
-                || line.record.starts_with("settlement")
-                || line.record.starts_with("payout") =>
-        {
-            "Will be compared with the payouts".to_owned()
-        }
+        LineFate::UnderWay if is_settled => "Will be compared with the payouts".to_owned(),
         LineFate::UnderWay if is_out => "Money out that may be a return or a refund".to_owned(),
         LineFate::UnderWay => "Will be matched with the open invoices".to_owned(),
         LineFate::Ignored if is_out => "Money out, not booked from here".to_owned(),
@@ -109,7 +107,7 @@ fn render_line(line: &ReportedLine, kind: ImportKind, is_stored: bool) -> Html {
             th.wraps scope="row" {
                 @if line.name.is_empty() && line.text.is_empty() { span.quiet { "No text" } }
                 @else if line.name.is_empty() { (line.text) }
-                @else { (line.name) @if !line.text.is_empty() { small { (line.text) } } }
+                @else { (name) @if !line.text.is_empty() { small { (line.text) } } }
             }
             td.wraps {
                 @if is_stored && !line.record.is_empty() && line.fate != LineFate::Known { a href=(entity_path(&line.record)) { (words) } }

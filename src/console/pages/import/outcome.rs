@@ -144,7 +144,7 @@ pub(super) fn render_totals(
     // A statement without a new line may still bring a balance or a layout.
     let count = if new == 0 && !import.accounts.is_empty() { import.count(&[LineFate::Known]) } else { new };
     let is_open = import.questions.iter().any(|question| question.key != ACCOUNT);
-    let verdict = Some(judge_balances(import, accounts)).filter(|_| !import.accounts.is_empty());
+    let verdict = (!import.accounts.is_empty()).then(|| judge_balances(import, accounts));
     let proof = import
         .view
         .as_ref()
