@@ -123,9 +123,15 @@ fn render_row(act: &PersonActivity) -> Html {
             td { (render_action(act)) }
             td.num { (render_amount(act)) }
             td { @if act.on.contains('/') { (entity_link(&act.on)) } @else { (act.on) } }
-            td { (act.reason) }
+            td { (name_reason(&act.reason)) }
         }
     }
+}
+
+/// Returns a reason as it was given. That of a saved layout is only the name of its file.
+fn name_reason(reason: &str) -> String {
+    let layout = reason.strip_prefix("banks/").and_then(|file| file.strip_suffix(".yaml"));
+    layout.map_or_else(|| reason.to_owned(), |name| format!("The layout “{}”", name.replace('_', " ")))
 }
 
 fn render_form(query: &ActivityQuery) -> Html {

@@ -48,7 +48,7 @@ pub(super) fn render_amount(act: &PersonActivity) -> Html {
 
 fn render_changes(changes: &[ChangedValue]) -> Html {
     html! {
-        @for change in changes.iter().filter(|change| !is_check_value(change)) {
+        @for change in changes.iter().filter(|change| !is_check_value(change) && !is_deployed_hash(change)) {
             div.changed {
                 span.quiet { (to_label(&change.field)) ": " }
                 @if let Some(old) = &change.old { (render_text(change, old)) " → " }
@@ -90,9 +90,18 @@ fn is_check_value(change: &ChangedValue) -> bool {
     has_hash(&change.new) && change.new.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
+/// Returns true for the hash of the console's edits, which a deployment replaces.
+fn is_deployed_hash(change: &ChangedValue) -> bool {
+    change.field == "integration" && change.new.strip_prefix("edits").is_some_and(has_hash)
+}
+
+/// Returns true for a word of a process, such as `sales_order`.
+fn is_word(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
+}
+
 /// Renders a list or a map as fields. If its JSON was cut, it loses its punctuation instead.
 fn render_json(json: &str) -> Html {
-    let is_word = |part: &str| part.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
     let parts =
         json.split('"').map(|part| if is_word(part) { part.replace('_', " ") } else { shorten_hashes(part) });
     let text = parts.collect::<Vec<_>>().join("\"");
@@ -120,7 +129,7 @@ fn render_text(change: &ChangedValue, text: &str) -> Html {
         @else if text.starts_with(['[', '{']) { (render_json(text)) }
         @else if text == "true" { "yes" }
         @else if text == "false" { "no" }
-        @else if change.field == "state" { (to_words(text)) }
+        @else if change.field == "state" || is_word(text) { (text.replace('_', " ")) }
         @else { (Locale::current().format_day(text)) }
     }
 }
