@@ -215,7 +215,7 @@ impl TableGuess<'_> {
             has_words(one) && is_free_text(one) && !is_other(one) && !one.is_named(&["typ", "art"])
         });
         // Where the names have shown both, the other named columns have something else.
-        let free: Vec<_> = free.into_iter().filter(|one| !(has_text && has_name) || !one.has_name).collect();
+        let free: Vec<_> = free.into_iter().filter(|one| !(has_text && has_name && one.has_name)).collect();
         let is_party = |one: &&&SampledColumn<'_>| {
             one.has_mostly(|cell| {
                 count_digits(cell) == 0
