@@ -88,7 +88,7 @@ async fn people_sign_in_with_a_certified_provider_and_tokens_work_without_it() {
     // A redirect to another site goes to the home page instead.
     let _provider = start_provider(&place, &callback, port).await;
     let (_, status, page) = anna.open(&format!("{home}/login/start?to=//evil.example")).await;
-    assert!(status == 200 && page.contains("url=/exceptions") && !page.contains("evil"), "{page}");
+    assert!(status == 200 && page.contains("url=/\"") && !page.contains("evil"), "{page}");
 
     let http = client();
     let cookies = anna.cookies.join("; ");

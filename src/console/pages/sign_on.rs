@@ -66,7 +66,7 @@ pub(super) async fn finish(
     headers: HeaderMap,
     answer: Result<Query<BTreeMap<String, String>>, QueryRejection>,
 ) -> Response {
-    let Some(sign_on) = backend.guard.sign_on() else { return Redirect::to("/exceptions").into_response() };
+    let Some(sign_on) = backend.guard.sign_on() else { return Redirect::to("/").into_response() };
     let answer = answer.map_or_default(|Query(answer)| answer);
     match sign_on.finish(&answer, read_cookie(&headers, ATTEMPT)).await {
         Ok((session, to)) => {
@@ -97,7 +97,7 @@ fn render_sign_in_error(sign_on: &SignOn, error: &SignOnError) -> Response {
     let content = html! {
         h1 { "You are not signed in" }
         p.said role="alert" { (error.to_string()) }
-        (render_button(sign_on, "/exceptions"))
+        (render_button(sign_on, "/"))
         p { a href="/login?with=token" { "Use an access token instead" } }
     };
     let mut response = HtmlPage::new("Not signed in", None, &content).with_status(status).into_response();
@@ -136,11 +136,11 @@ pub(super) async fn sign_out(backend: Backend, headers: HeaderMap) -> Result<Res
                 h1 { "You are signed out" }
                 p { "You are still signed in to " (title) ", so nobody else should use this browser." }
                 p { a.button href=(address) rel="noreferrer" { "Sign out of " (title) " too" } }
-                p { a href="/exceptions" { "Sign in again" } }
+                p { a href="/" { "Sign in again" } }
             };
             HtmlPage::new("Signed out", None, &content).into_response()
         }
-        None => Redirect::to("/exceptions").into_response(),
+        None => Redirect::to("/").into_response(),
     };
     add_cookie(&mut response, &build_cookie(&headers, (SESSION, ""), Duration::ZERO, SameSite::Strict));
     Ok(response)

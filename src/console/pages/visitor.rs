@@ -137,20 +137,20 @@ pub(super) async fn follow_link(
         Some(code) if !backend.guard.is_open() => match backend.guard.follow_link(&code) {
             Some(session) => {
                 audit_session(&backend, &session, "signed in with a link").await;
-                start_session(&headers, &session, "/exceptions")
+                start_session(&headers, &session, "/")
             }
             None => render_sign_in_page(
                 &backend.guard,
-                "/exceptions",
+                "/",
                 Some(
                     "This link has already been used, is older than an hour, or was made before the last start of Syncline. Get a new one.",
                 ),
             ),
         },
         None if link.with.as_deref() == Some("token") && !backend.guard.is_open() => {
-            render_token_page(None, "/exceptions", None)
+            render_token_page(None, "/", None)
         }
-        _ => Redirect::to("/exceptions").into_response(),
+        _ => Redirect::to("/").into_response(),
     }
 }
 
@@ -278,14 +278,14 @@ fn render_token_page(sign_on: Option<&SignOn>, to: &str, message: Option<&str>) 
 
 /// Returns the path to return to after signing in: that of the request if it can be repeated, else the first page.
 fn return_path(parts: &Parts) -> String {
-    let path = parts.uri.path_and_query().map_or("/exceptions", |path| path.as_str());
-    if parts.method.is_safe() { to_own_path(path).to_owned() } else { "/exceptions".to_owned() }
+    let path = parts.uri.path_and_query().map_or("/", |path| path.as_str());
+    if parts.method.is_safe() { to_own_path(path).to_owned() } else { "/".to_owned() }
 }
 
 /// Returns `to` if it is a path on this site, else the first page.
 pub(super) fn to_own_path(to: &str) -> &str {
     let odd = |c: char| c.is_control() || c == '\\';
-    if to.starts_with('/') && !to.starts_with("//") && !to.contains(odd) { to } else { "/exceptions" }
+    if to.starts_with('/') && !to.starts_with("//") && !to.contains(odd) { to } else { "/" }
 }
 
 #[cfg(test)]
@@ -299,7 +299,7 @@ mod tests {
         }
         for to in ["", "https://evil.example", "//evil.example", "/\\evil.example", "/\n/evil", "exceptions"]
         {
-            assert_eq!(to_own_path(to), "/exceptions", "{to}");
+            assert_eq!(to_own_path(to), "/", "{to}");
         }
     }
 

@@ -135,7 +135,9 @@ def test_finance_keeps_the_tables_on_the_systems_pages(site):
         return order.read()["code"]
 
     def wait_for_invoice(code):
-        site.node.wait_until(lambda: site.node.read_entity(f"order/vendure-{code}")["status"] == "awaiting_payment", "its invoice")
+        site.node.wait_until(
+            lambda: site.node.read_entity(f"order/vendure-{code}")["status"] == "awaiting_payment", "its invoice"
+        )
 
     def save(button, shows, **edit):
         restarts = site.node.read_log().count("integration applied")

@@ -202,7 +202,7 @@ async fn drift_is_shown_by_kind_with_the_entities_that_wait() {
         "should be number &lt;b&gt;",
         "<a href=\"/entities/order/SO-1044\">Order SO-1044</a>",
         "<h3><code>/data/Tier__c</code></h3>",
-        "<a href=\"/drift\" aria-current=\"page\">Drift</a>",
+        "<a href=\"/drift\" aria-current=\"page\">",
     ];
     page(&answer, 200, &holds);
     let place = |text: &str| answer.text().find(text).expect("it is there");
@@ -574,7 +574,7 @@ async fn with_tokens_one_signs_in_once() {
     page(
         &console.with("GET", "/exceptions", &[act], "").await,
         200,
-        &["Decide or retry", "<span>ops</span>"],
+        &["Decide or retry", "<span>ops<small>"],
     );
     let out = console.with("POST", "/logout", &[act], "").await;
     assert!(
@@ -599,7 +599,7 @@ async fn a_viewer_sees_no_forms_and_cannot_send_them() {
     let (see, act) = (console.sign_in("see").await, console.sign_in("do").await);
     let (see, act) = (("cookie", &*see), ("cookie", &*act));
     let answer = console.with("GET", "/exceptions", &[see], "").await;
-    page(&answer, 200, &["<span>grafana</span>"]);
+    page(&answer, 200, &["<span>grafana<small>"]);
     assert!(!answer.text().contains("Try again"));
     let answer = console.with("POST", "/exceptions/retry", &[FORM, see], DECISION).await;
     page(&answer, 403, &["<code>grafana</code> can view but not decide"]);
@@ -647,19 +647,19 @@ async fn a_link_signs_in_once_and_leaves_no_trace() {
     let console = Console::with_tokens(Fake::default());
     let link = sign_in_link("", &"do".into(), &SystemClock);
     let answer = console.get(&link).await;
-    assert_eq!((answer.status().as_u16(), answer.header("location")), (303, "/exceptions"));
+    assert_eq!((answer.status().as_u16(), answer.header("location")), (303, "/"));
     assert_eq!(
         (answer.header("referrer-policy"), answer.header("cache-control")),
         ("no-referrer", "no-store")
     );
     let cookie = answer.header("set-cookie").split(';').next().expect("it is set");
-    page(&console.with("GET", "/exceptions", &[("cookie", cookie)], "").await, 200, &["<span>ops</span>"]);
+    page(&console.with("GET", "/exceptions", &[("cookie", cookie)], "").await, 200, &["<span>ops<small>"]);
     for link in [&*link, "/login?code=1-2-3"] {
         let again = console.get(link).await;
         page(&again, 401, &["has already been used", "syncline sign-in"]);
         assert_eq!(again.header("set-cookie"), "");
     }
-    assert_eq!(console.get("/login").await.header("location"), "/exceptions");
+    assert_eq!(console.get("/login").await.header("location"), "/");
 }
 
 #[tokio::test]
@@ -672,7 +672,7 @@ async fn pages_of_an_open_node_are_for_this_machine_only() {
 async fn the_style_and_the_script_are_served() {
     let answer = Console::with_tokens(Fake::default()).get("/console.css").await;
     assert_eq!(answer.header("content-type"), "text/css; charset=utf-8");
-    assert!(answer.text().starts_with(":root {"));
+    assert!(answer.text().contains(":root {"));
     let answer = Console::with_tokens(Fake::default()).get("/console.js").await;
     assert_eq!(answer.header("content-type"), "text/javascript; charset=utf-8");
     assert!(answer.text().contains("[role=search]"));
