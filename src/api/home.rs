@@ -56,7 +56,7 @@ pub struct ProcessOutcomes {
     /// The milestone to which times are measured.
     pub timed: String,
     /// The days of the period, which ends today.
-    pub days: Vec<DayOutcome>,
+    pub days: Vec<DailyOutcome>,
     /// The totals of the period.
     pub now: OutcomeTotals,
     /// The totals of as many days before.
@@ -82,7 +82,7 @@ pub struct FlowMilestone {
 
 /// The records that were done on a day.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct DayOutcome {
+pub struct DailyOutcome {
     /// The day in UTC, e.g. `2026-12-23`.
     pub day: String,
     /// Their number.

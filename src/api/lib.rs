@@ -141,7 +141,7 @@ pub use form::{
 };
 #[doc(hidden)]
 pub use home::{
-    CloseProgress, CountedFigure, CountedQuery, CountedRecords, DayOutcome, FlowChoice, FlowMilestone,
+    CloseProgress, CountedFigure, CountedQuery, CountedRecords, DailyOutcome, FlowChoice, FlowMilestone,
     MilestoneWords, OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, StopCause, TimeBand,
 };
 #[doc(hidden)]

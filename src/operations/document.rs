@@ -149,7 +149,8 @@ impl OperationsService {
         }
         let place = if is_own { 0 } else { document.counterparts.len() };
         let in_shop = self.systems.describe_order(id.local_key(), &card.number, &mask.redact(&sent));
-        let in_shop = in_shop.filter(|_| viewed.process.alias.as_deref().unwrap_or(id.kind()) == "order");
+        let in_shop =
+            in_shop.filter(|_| viewed.process.alias.as_deref().unwrap_or_else(|| id.kind()) == "order");
         let in_shop = in_shop.map(|record| Counterpart {
             record,
             agreement: Agreement::NotCompared,

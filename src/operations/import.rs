@@ -27,6 +27,10 @@ use crate::OperationsService;
 /// The choice that names the target.
 const AS: &str = "as";
 
+/// The choice that names a saved layout, and its value for none of them.
+const LAYOUT: &str = "layout";
+const NEW: &str = "new";
+
 /// How often an edit is sent again while it is being checked.
 const ASKS_MAX: usize = 45;
 

@@ -65,7 +65,7 @@ fn parse_days(note: Option<&String>) -> Vec<MemoryDay> {
 fn add_reading(days: &mut Vec<MemoryDay>, reading: MemoryDay) {
     match days.last_mut().filter(|last| last.day == reading.day) {
         Some(last) => {
-            (last.bytes, last.records) = (last.bytes.max(reading.bytes), last.records.max(reading.records))
+            (last.bytes, last.records) = (last.bytes.max(reading.bytes), last.records.max(reading.records));
         }
         None => days.push(reading),
     }
@@ -82,7 +82,7 @@ impl OperationsService {
             let at = self.clock.now();
             let backlogs =
                 timeout(STORE_PATIENCE, self.ingress.load_backlogs()).await.ok().and_then(Result::ok);
-            let backlog = backlogs.map(|all| all.into_iter().map(|(_, one)| one.requests).sum());
+            let backlog = backlogs.map(|all| all.into_values().map(|one| one.requests).sum());
             self.board_counts.add_sample(LoadSample {
                 at,
                 arrived,

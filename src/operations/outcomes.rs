@@ -10,7 +10,7 @@ use syncline_actors::figures::{DurationHistogram, Fact, day_of};
 use syncline_actors::process::{BUILTIN, Process};
 use syncline_actors::time::Timestamp;
 use syncline_api::{
-    CloseProgress, ClusterLoad, CountedQuery, CountedRecords, DayOutcome, FlowChoice, FlowMilestone,
+    CloseProgress, ClusterLoad, CountedQuery, CountedRecords, DailyOutcome, FlowChoice, FlowMilestone,
     MilestoneWords, OperateOverview, OutcomeTotals, Outcomes, ProcessOutcomes, Refusal, StopCause, TimeBand,
 };
 
@@ -206,7 +206,7 @@ fn compute_outcomes(process: &Process, days: &[CountedDay<'_>]) -> ProcessOutcom
     };
     let to_day = |counted: &CountedDay<'_>| {
         let OutcomeTotals { done, untouched, .. } = PeriodSums::new(&[*counted], goal, timed).totals;
-        DayOutcome { day: counted.0.to_owned(), done, untouched }
+        DailyOutcome { day: counted.0.to_owned(), done, untouched }
     };
     let to_cause = |(key, count): (&&str, &u64)| StopCause {
         key: (*key).to_owned(),

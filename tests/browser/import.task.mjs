@@ -43,7 +43,7 @@ await play({
       '06.01.2027;06.01.2027;Mock Café;Thank you <b>;;35,00;K;48.759,25;EUR',
     ];
     await navigate(page, 'Bank');
-    await see(page, 'No statement has been imported yet');
+    await see(page, 'Import a first statement');
     await upload(page, lines);
     await see(page, 'One question: which column has the booking day?');
     await see(page, 'With “D” and “K” the other way round, no line would add up.');

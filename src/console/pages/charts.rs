@@ -110,13 +110,13 @@ impl Plot<'_> {
         } else {
             "middle"
         };
-        html! { text.said x=(to_percent(x)) y=(format!("{:.1}", if y < 20.0 { y + 20.0 } else { y - 10.0 })) text-anchor=(anchor) { (words) } }
+        html! { text.remark x=(to_percent(x)) y=(format!("{:.1}", if y < 20.0 { y + 20.0 } else { y - 10.0 })) text-anchor=(anchor) { (words) } }
     }
 
     /// Draws a limit across the chart.
     pub(super) fn draw_limit(&self, value: f64, words: &str) -> Html {
         let y = format!("{:.1}", self.locate(value));
-        html! { line.limit x2="100%" y1=(y) y2=(y) {} text.said x="2" y=(y) dy="15" { (words) } }
+        html! { line.limit x2="100%" y1=(y) y2=(y) {} text.remark x="2" y=(y) dy="15" { (words) } }
     }
 
     /// Draws a bar around the place `x`, which has the `room` of its neighbours. Its whole column leads to `link`.
@@ -133,7 +133,7 @@ impl Plot<'_> {
                 rect.column x=(to_percent(x - room / 2.0)) width=(to_percent(room)) height=(self.height) {}
                 rect class=(tone) x=(to_percent(x - room * 0.32)) width=(to_percent(room * 0.64)) y=(format!("{y:.1}")) height=(format!("{:.1}", self.height - y)) rx="2" {}
             }
-            text.said x=(to_percent(x)) y=(format!("{:.1}", y - 6.0)) text-anchor="middle" aria-hidden="true" { ((self.write)(value)) }
+            text.remark x=(to_percent(x)) y=(format!("{:.1}", y - 6.0)) text-anchor="middle" aria-hidden="true" { ((self.write)(value)) }
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Calls records by the names that people know: "Invoice INV-7", "Transfer of €124.95 from Example GmbH on 04/01/2027".
+//! Calls records by the names that people know: "Invoice INV-7", "Transfer of €124.95 from Birch Books on 04/01/2027".
 //!
 //! A page only marks each record that it mentions, as [`super::words::render_name`] does. The names are then loaded together, as the visitor may see them, and written into
 //! the finished page. So no page can show an id by forgetting to load a name. Users' text is escaped, and cannot forge a mark.

@@ -139,7 +139,7 @@ fn read_json(text: &str) -> String {
         for (name, member) in json.as_object().into_iter().flatten() {
             match member.as_str() {
                 Some(text) if MESSAGES.iter().any(|known| name.eq_ignore_ascii_case(known)) => {
-                    found.push(text.to_owned())
+                    found.push(text.to_owned());
                 }
                 _ => collect(member, found),
             }

@@ -26,15 +26,13 @@ const COLUMNS: [(&str, &str); 4] =
 
 pub(super) fn routes() -> Router<ConsoleState> {
     // The other two addresses are released.
-    ["/reports", "/figures", "/processes"]
-        .into_iter()
-        .fold(Router::new(), |router, path| router.route(path, get(show)))
+    Router::new().route("/reports", get(show)).route("/figures", get(show)).route("/processes", get(show))
 }
 
 async fn show(visitor: Visitor, backend: Backend, params: QueryParams) -> Result<HtmlPage, ErrorPage> {
     let query = read_query(params)?;
     let mut report = backend.operate.figures(&query).await.map_err(to_problem)?;
-    let names = backend.operate.names().map_or_default(|names| names.list_process_names());
+    let names = backend.operate.names().map_or_default(syncline_api::OperateNames::list_process_names);
     report.processes.retain(|one| !names.iter().any(|name| name.is_helper && name.name == one.process));
     let board = backend.operate.board().await.map_err(to_problem)?;
     let has_runs = backend.operate.reconciliations(1).await.is_ok_and(|runs| !runs.items.is_empty());

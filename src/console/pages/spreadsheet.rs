@@ -16,7 +16,7 @@ pub(super) fn use_decimal_comma(response: Response) -> Response {
     }
     let (mut head, body) = response.into_parts();
     head.headers.remove(header::CONTENT_LENGTH);
-    let mut sheet = Sheet::default();
+    let mut sheet = CommaRewriter::default();
     let parts = body
         .into_data_stream()
         .map_ok(move |rows| Bytes::from(sheet.rewrite(&String::from_utf8_lossy(&rows))));
@@ -25,13 +25,13 @@ pub(super) fn use_decimal_comma(response: Response) -> Response {
 
 /// A file that is being rewritten.
 #[derive(Default)]
-struct Sheet {
+struct CommaRewriter {
     /// For each column, true if it has numbers.
     is_number: Vec<bool>,
     is_past_head: bool,
 }
 
-impl Sheet {
+impl CommaRewriter {
     fn rewrite(&mut self, rows: &str) -> String {
         // The byte order mark makes Excel read UTF-8.
         let mut out = String::from(if self.is_past_head { "" } else { "\u{feff}" });
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn amounts_get_a_comma_and_text_stays_in_its_cell() {
-        let mut sheet = Sheet::default();
+        let mut sheet = CommaRewriter::default();
         assert_eq!(
             sheet.rewrite("key,why,amount\n1.10,a;=1+1,-5.00\n"),
             "\u{feff}key;why;amount\n1.10;\"a;=1+1\";-5,00\n"

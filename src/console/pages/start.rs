@@ -56,11 +56,11 @@ const STEPS: [(&str, &str, &str, &str); 4] = [
 
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new()
-        .route(START_PATH, get(resume))
-        .route(SYSTEMS_PATH, get(show_choice).post(choose))
-        .route(CONNECT_PATH, get(show_connections))
-        .route(ROWS_PATH, get(rows::show).post(rows::save))
-        .route(ORDERS_PATH, get(orders::show).post(orders::go_live))
+        .route("/start", get(resume))
+        .route("/start/systems", get(show_choice).post(choose))
+        .route("/start/connect", get(show_connections))
+        .route("/start/taxes", get(rows::show).post(rows::save))
+        .route("/start/orders", get(orders::show).post(orders::go_live))
 }
 
 /// Middleware that leads from the first pages of a node that is not live to its set-up.
@@ -82,7 +82,7 @@ struct SetupProgress<'b> {
 }
 
 /// A step's page, or the answer that takes its place.
-type StepResult = Result<Response, Response>;
+type StartAnswer = Result<Response, Response>;
 
 fn to_response(refusal: Refusal) -> Response {
     ErrorPage::from(to_problem(refusal)).into_response()
@@ -182,7 +182,7 @@ fn render_live(visitor: &Visitor) -> Response {
     HtmlPage::new("Syncline is live", Some(visitor), &content).into_response()
 }
 
-async fn resume(visitor: Visitor, backend: Backend) -> StepResult {
+async fn resume(visitor: Visitor, backend: Backend) -> StartAnswer {
     // The taxes come before the go-live, however far somebody has come before.
     let place = SetupProgress::read(&visitor, &backend).await?.find_last_open().min(2);
     Ok(Redirect::to(STEPS[place].0).into_response())
@@ -199,7 +199,7 @@ struct ChoiceForm {
     private: bool,
 }
 
-async fn show_choice(visitor: Visitor, backend: Backend) -> StepResult {
+async fn show_choice(visitor: Visitor, backend: Backend) -> StartAnswer {
     let progress = SetupProgress::read(&visitor, &backend).await?;
     Ok(progress.render(&visitor, SYSTEMS_PATH, None, &render_choice(&progress.run, &progress.run.choice)))
 }
@@ -209,7 +209,7 @@ async fn choose(
     backend: Backend,
     uri: Uri,
     Form(form): Form<ChoiceForm>,
-) -> StepResult {
+) -> StartAnswer {
     let progress = SetupProgress::read(&visitor, &backend).await?;
     let packages = [form.shop, form.erp, form.provider].into_iter().filter(|name| !name.is_empty());
     let choice = SystemChoice { packages: packages.collect(), zone: form.zone, is_private: form.private };
@@ -273,7 +273,7 @@ fn render_choice(run: &FirstRun, choice: &SystemChoice) -> Html {
     }
 }
 
-async fn show_connections(visitor: Visitor, backend: Backend) -> StepResult {
+async fn show_connections(visitor: Visitor, backend: Backend) -> StartAnswer {
     let progress = SetupProgress::read_for(CONNECT_PATH, &visitor, &backend).await?;
     let content = html! {
         @for connection in &progress.connections { (render_connection(&visitor, connection, true, None)) }

@@ -104,7 +104,7 @@ async fn show(visitor: Visitor, backend: Backend) -> Result<HtmlPage, ErrorPage>
             div.stack {
                 @for account in &accounts { (render_account(account)) }
                 @if banks == 0 { p.empty { "Nothing here reads bank statements." } }
-                @else if accounts.is_empty() { p.empty { "No statement has been imported yet." } }
+                @else if accounts.is_empty() { p.quiet { "Import a first statement, and its account appears here." } }
             }
             @if banks > 0 || has_others {
                 section.card.stays {

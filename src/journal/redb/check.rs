@@ -11,7 +11,7 @@ use syncline_model::id::{EffectId, EntityId};
 use syncline_model::time::Timestamp;
 
 use super::TransactionFailure;
-use super::layers::{StoreView, TableView};
+use super::layers::{LayeredTable, StoreView};
 use super::open::SharedStore;
 use super::read::{find_first_record, read_head};
 use super::tables::{TableName, read_count};
@@ -357,8 +357,8 @@ fn check_table(
 }
 
 struct CheckedTables<'v> {
-    heads: TableView<'v>,
-    other: Option<TableView<'v>>,
+    heads: LayeredTable<'v>,
+    other: Option<LayeredTable<'v>>,
 }
 
 /// Returns the table that holds the same information as `name` in the other direction.

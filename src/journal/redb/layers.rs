@@ -228,32 +228,32 @@ impl<'v> StoreView<'v> {
     }
 
     /// Opens one table of the view.
-    pub(super) fn table(&self, name: TableName) -> Result<TableView<'v>, TransactionFailure> {
+    pub(super) fn table(&self, name: TableName) -> Result<LayeredTable<'v>, TransactionFailure> {
         let frozen = self.layers.frozen.as_deref();
         let layers = [None, Some(&self.layers.active), frozen];
         let layers = layers.map(|layer| layer.map(|layer| &layer.tables[name as usize]));
         let runs = RunReader::open(&self.disk, name, self.cache)?;
-        Ok(TableView { layers, runs, tree: self.disk.open_table(name.definition())? })
+        Ok(LayeredTable { layers, runs, tree: self.disk.open_table(name.definition())? })
     }
 }
 
 /// The rows of one table. A write in the layers hides those in the runs, and these hide the rows of the B-tree.
-pub(super) struct TableView<'v> {
+pub(super) struct LayeredTable<'v> {
     /// Newest first.
     layers: [Option<&'v TableWrites>; 3],
     runs: Option<RunReader<'v>>,
     tree: ReadOnlyTable<&'static [u8], &'static [u8]>,
 }
 
-impl<'v> TableView<'v> {
+impl<'v> LayeredTable<'v> {
     /// Returns the same rows with another layer on top.
-    pub(super) fn with_layer<'l>(self, layer: &'l Layer, name: TableName) -> TableView<'l>
+    pub(super) fn with_layer<'l>(self, layer: &'l Layer, name: TableName) -> LayeredTable<'l>
     where
         'v: 'l,
     {
         let [_, active, frozen] = self.layers;
         let layers = [Some(&layer.tables[name as usize]), active, frozen];
-        TableView { layers, runs: self.runs, tree: self.tree }
+        LayeredTable { layers, runs: self.runs, tree: self.tree }
     }
 
     /// Returns the value of `key`, converted by `make`.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ::redb::{Database, Durability, WriteTransaction};
 
 use super::TransactionFailure;
-use super::layers::{Layer, StoreView, TableView};
+use super::layers::{Layer, LayeredTable, StoreView};
 use super::log::LogMark;
 use super::runs::{self, SEGMENT_BYTES};
 pub(crate) use super::table_name::TableName;
@@ -14,7 +14,7 @@ pub(crate) use super::table_name::TableName;
 /// written once, at the end.
 pub(super) struct TableBatch<'t> {
     view: &'t StoreView<'t>,
-    open: [Option<TableView<'t>>; TableName::ALL.len()],
+    open: [Option<LayeredTable<'t>>; TableName::ALL.len()],
     group: Layer,
     counters: BTreeMap<(TableName, Vec<u8>), i64>,
 }
@@ -24,7 +24,7 @@ impl<'t> TableBatch<'t> {
         Self { view, open: Default::default(), group: Layer::default(), counters: BTreeMap::new() }
     }
 
-    fn open_rows(&mut self, name: TableName) -> Result<&TableView<'t>, TransactionFailure> {
+    fn open_rows(&mut self, name: TableName) -> Result<&LayeredTable<'t>, TransactionFailure> {
         let place = &mut self.open[name as usize];
         if place.is_none() {
             *place = Some(self.view.table(name)?);

@@ -13,7 +13,7 @@ use syncline_ingress::UploadResult;
 use syncline_model::builtin::STATEMENT_CHAIN;
 
 use super::accounts::ACCOUNTS_MAX;
-use super::statements::{LAYOUT, NEW};
+use super::{LAYOUT, NEW};
 use crate::{OperationsService, to_refusal};
 
 /// The beginnings of choices that end with an account's key: the account to which its lines belong, and that they repeat no other's.

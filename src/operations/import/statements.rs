@@ -9,12 +9,8 @@ use syncline_formats::sheet::{RecordKind, Sheet, TableField};
 use syncline_ingress::{StatementUpload, UploadResult};
 
 use super::doubts::list_moved;
-use super::{add_likely, open_table, run_aside, submit_until_checked, sum_up};
+use super::{LAYOUT, NEW, add_likely, open_table, run_aside, submit_until_checked, sum_up};
 use crate::OperationsService;
-
-/// The choice that names a saved layout, and its value for none of them.
-pub(super) const LAYOUT: &str = "layout";
-pub(super) const NEW: &str = "new";
 
 /// The account of a preview, until a person has named it.
 const UNNAMED: &str = "New account";

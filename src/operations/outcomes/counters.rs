@@ -79,7 +79,7 @@ impl CounterReading {
             open(day, process, &mut |counts| counts.facts.push((fact.clone(), count)));
         } else if let Some((day, process, milestone)) = parse_carried_key(key) {
             open(day, process, &mut |counts| {
-                *counts.carried.entry(milestone.to_owned()).or_default() += count
+                *counts.carried.entry(milestone.to_owned()).or_default() += count;
             });
         }
     }

@@ -103,9 +103,9 @@ pub(super) fn render_cards(load: &ClusterLoad, store: &StoreInfo) -> Html {
 }
 
 /// A line of a chart: its tone, and its value at a time.
-type LoadSeries = (&'static str, fn(&LoadPoint) -> Option<f64>);
+type ChartSeries = (&'static str, fn(&LoadPoint) -> Option<f64>);
 
-fn draw_history(history: &[LoadPoint], name: &str, series: &[LoadSeries]) -> Html {
+fn draw_history(history: &[LoadPoint], name: &str, series: &[ChartSeries]) -> Html {
     let Some((first, last)) = history.first().zip(history.last()) else {
         return html! { p.quiet { "The first rate takes 15 seconds." } };
     };

@@ -204,7 +204,7 @@ mod tests {
     #[test]
     fn a_report_that_cannot_be_relied_on_is_not_done() {
         let steps = describe(&[("orders:EUR", RowStatus::Equal, "0")], |report| {
-            report.add_doubt("It is old.".to_owned())
+            report.add_doubt("It is old.".to_owned());
         });
         assert!(steps.iter().any(|step| step.starts_with("Ahead") && step.contains("checked")), "{steps:?}");
     }

@@ -1,7 +1,7 @@
 //! The cards of the outcomes: the share that went through untouched, the stops by cause, and the time taken.
 
 use maud::{Html, html};
-use syncline_api::{CountedFigure, DayOutcome, FlowMilestone, OutcomeTotals, ProcessOutcomes, TimeBand};
+use syncline_api::{CountedFigure, DailyOutcome, FlowMilestone, OutcomeTotals, ProcessOutcomes, TimeBand};
 
 use super::counted::link_period;
 use crate::pages::board::format_duration;
@@ -110,13 +110,14 @@ fn draw_milestones(outcomes: &ProcessOutcomes) -> Html {
 }
 
 /// Draws the share of each day, from the first one with records, but for at least a week.
-fn draw_shares(days: &[DayOutcome]) -> Html {
+fn draw_shares(days: &[DailyOutcome]) -> Html {
     let first = days.iter().position(|day| day.done > 0).unwrap_or(0).min(days.len().saturating_sub(7));
     let (days, last) = (&days[first..], (days.len() - first).saturating_sub(1).max(1));
     let locate = |place: usize| to_float(place as u64) / to_float(last as u64);
-    let to_point =
-        |(place, day): (usize, &DayOutcome)| Some((locate(place), 100.0 * divide(day.untouched, day.done)?));
-    let (named, points): (Vec<&DayOutcome>, Vec<PlotPoint>) =
+    let to_point = |(place, day): (usize, &DailyOutcome)| {
+        Some((locate(place), 100.0 * divide(day.untouched, day.done)?))
+    };
+    let (named, points): (Vec<&DailyOutcome>, Vec<PlotPoint>) =
         days.iter().enumerate().filter_map(|one| Some((one.1, to_point(one)?))).unzip();
     let Some(((worst_day, &worst), &latest)) =
         named.iter().zip(&points).min_by(|a, b| a.1.1.total_cmp(&b.1.1)).zip(points.last())

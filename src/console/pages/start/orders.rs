@@ -6,7 +6,7 @@ use maud::{Html, html};
 use serde::Deserialize;
 use syncline_api::{OrderPreview, PlannedOrder, PlannedOutlook};
 
-use super::{ORDERS_PATH, ROWS_PATH, START_PATH, SetupProgress, StepResult, follow_form, to_response};
+use super::{ORDERS_PATH, ROWS_PATH, START_PATH, SetupProgress, StartAnswer, follow_form, to_response};
 use crate::Backend;
 use crate::pages::connection::{render_problem, render_wait};
 use crate::pages::icons::icon;
@@ -29,7 +29,7 @@ pub(super) struct GoLiveForm {
     since: String,
 }
 
-pub(super) async fn show(visitor: Visitor, backend: Backend) -> StepResult {
+pub(super) async fn show(visitor: Visitor, backend: Backend) -> StartAnswer {
     let progress = SetupProgress::read_for(ORDERS_PATH, &visitor, &backend).await?;
     let Some(preview) = progress.operate.preview_orders(&visitor.who).await.map_err(to_response)? else {
         return Ok(render_wait(&visitor, "Syncline reads your last orders, and tries them without writing."));
@@ -48,7 +48,7 @@ pub(super) async fn go_live(
     backend: Backend,
     uri: Uri,
     Form(form): Form<GoLiveForm>,
-) -> StepResult {
+) -> StartAnswer {
     let progress = SetupProgress::read_for(ORDERS_PATH, &visitor, &backend).await?;
     follow_form(progress.operate.go_live(&visitor.who, form.since.trim()).await, &uri, START_PATH).map_err(
         |why| progress.render(&visitor, ORDERS_PATH, Some(&why), &render_form(&progress.run.today, None)),

@@ -13,7 +13,7 @@ use syncline_api::{
 };
 use syncline_base::problem::HttpProblem;
 
-use super::{ORDERS_PATH, ROWS_PATH, SetupProgress, StepResult, follow_form, to_response};
+use super::{ORDERS_PATH, ROWS_PATH, SetupProgress, StartAnswer, follow_form, to_response};
 use crate::Backend;
 use crate::pages::connection::{render_problem, render_wait};
 use crate::pages::layout::ErrorPage;
@@ -46,7 +46,7 @@ impl RowField {
     }
 }
 
-pub(super) async fn show(visitor: Visitor, backend: Backend) -> StepResult {
+pub(super) async fn show(visitor: Visitor, backend: Backend) -> StartAnswer {
     let progress = SetupProgress::read_for(ROWS_PATH, &visitor, &backend).await?;
     Ok(progress.render(&visitor, ROWS_PATH, None, &render_form(&visitor, &progress, &backend, &[]).await?))
 }
@@ -56,7 +56,7 @@ pub(super) async fn save(
     backend: Backend,
     uri: Uri,
     Form(form): Form<Vec<(String, String)>>,
-) -> StepResult {
+) -> StartAnswer {
     let progress = SetupProgress::read_for(ROWS_PATH, &visitor, &backend).await?;
     let mut changes = Vec::new();
     for (name, value) in &form {

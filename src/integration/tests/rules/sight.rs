@@ -97,14 +97,20 @@ pub(crate) fn look_at_page(seen: ViewedEntity<'_>) -> Sight {
     let ViewedEntity { process, id, state, at } = seen;
     let forms = state.exceptions.values().filter_map(|open| build_form(process, id, state, open, at));
     let describe = |choice: OfferedChoice| format!("{} {:?}", choice.name, choice.asks);
+    let head = list_head(process, id, state, at).into_iter().filter(|(label, _)| !is_added(seen, label));
     let aspects = [
         ("choices", join(forms.flat_map(|form| form.choices), describe)),
         ("actions", join(list_actions(process, id, state, at), describe)),
-        ("head", join(list_head(process, id, state, at), |(label, value)| format!("{label} {value}"))),
+        ("head", join(head, |(label, value)| format!("{label} {value}"))),
         ("page", describe_page(seen)),
         ("close", join(&process.close, |close| format!("{:?}", CloseEntry::new(close, id, state, at)))),
     ];
     aspects.into_iter().map(|(name, text)| (name.to_owned(), text)).collect()
+}
+
+/// Returns true for a line that a record's page has gained since the release.
+fn is_added(seen: ViewedEntity<'_>, label: &str) -> bool {
+    [("invoice", "Date"), ("order", "Buyer")].contains(&(seen.id.kind(), label))
 }
 
 fn describe_page(seen: ViewedEntity<'_>) -> String {
@@ -119,7 +125,8 @@ fn describe_page(seen: ViewedEntity<'_>) -> String {
         &page.summary,
         &page.related,
     ];
-    let own = own.into_iter().map(Option::as_ref).chain(page.details.iter().map(|line| Some(&line.value)));
+    let details = page.details.iter().filter(|line| !is_added(seen, &line.label));
+    let own = own.into_iter().map(Option::as_ref).chain(details.map(|line| Some(&line.value)));
     let documents = seen.state.steps.iter().filter_map(|step| Some((step, page.systems.get(&step.name)?)));
     let documents = join(documents, |(step, def)| {
         let exprs = [&def.number, &def.amount, &def.ours, &def.status].map(Option::as_ref);
