@@ -72,7 +72,7 @@ await play({
     await page.keyboard.press('Enter');
     await row(page, held).getByText('boris').first().waitFor();
 
-    await page.getByRole('link', { name: held, exact: true }).click();
+    await row(page, held).getByRole('link', { name: held, exact: true }).first().click();
     const panel = page.getByRole('complementary');
     await panel.getByText('Assign, snooze or comment').click();
     await panel.getByLabel('Comment').fill('The customer calls on Monday.');
