@@ -26,7 +26,7 @@ async function findPages(page) {
   for (const path of found) {
     const answer = await page.goto(home + path);
     if (answer.status() !== 200) report(`a link leads to a page with status ${answer.status()}`, path);
-    for (const href of await page.$$eval('a[href]:not([download])', (links) => links.map((link) => link.href))) {
+    for (const href of await page.$$eval('a[href]:not([download])', (links) => links.map((link) => new URL(link.getAttribute('href'), location).href))) {
       const url = new URL(href);
       const isPage = url.origin === home && !/^\/(v1|login)\b|\.\w+$/.test(url.pathname);
       const isCombined = url.searchParams.size > 1 && url.pathname !== '/records/counted';
