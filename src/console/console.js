@@ -40,10 +40,14 @@ const labelTables = () => {
   }
 };
 const NARROW = 660;
+const measureRoom = (parent) => {
+  const { paddingLeft, paddingRight } = getComputedStyle(parent);
+  return parent.clientWidth - parseFloat(paddingLeft) - parseFloat(paddingRight);
+};
 const fit = () => {
   for (const table of tables) table.classList.remove("stacks");
   // A list with many columns scrolls instead, because its rows are there to be compared.
-  const crowded = tables.filter((table) => !table.matches(".sortable") && table.offsetWidth > table.parentElement.clientWidth);
+  const crowded = tables.filter((table) => !table.matches(".sortable") && table.offsetWidth > measureRoom(table.parentElement) + 1);
   for (const table of main.clientWidth < NARROW ? tables : crowded) table.classList.add("stacks");
 };
 const enhance = () => {
