@@ -58,7 +58,7 @@ pub fn judge_booking(
 }
 
 /// A change that books differently becomes a new edition, so that a pinned package keeps its rules.
-fn check_edition(edition: &Value) -> Result<(), String> {
+pub(crate) fn check_edition(edition: &Value) -> Result<(), String> {
     if edition.as_decimal() == Some(1.into()) {
         return Ok(());
     }
@@ -106,14 +106,4 @@ impl LedgerProfile {
     fn declares(&self, declaration: Declaration) -> bool {
         self.declarations.contains(&declaration)
     }
-}
-
-/// Returns a member's text, unless it is absent or empty.
-fn find_text(record: &PageRecord<'_>, name: &str) -> Option<SmolStr> {
-    Some(record.read_text(name)).filter(|text| !text.is_empty())
-}
-
-/// Returns a member that is a map. An absent one has no members.
-fn open_member<'p>(record: &PageRecord<'p>, name: &str) -> PageRecord<'p> {
-    PageRecord { value: record.value.get(name).unwrap_or(&Value::Null), ..*record }
 }

@@ -14,6 +14,7 @@ mod bookkeeper;
 mod changes;
 mod compare;
 mod consulted;
+mod deferrals;
 mod facts;
 mod keys;
 mod labels;
@@ -35,6 +36,8 @@ pub use compare::resolve_link;
 pub use compare::{BookedByHand, LedgerOrder, OrderOutlook, compare, list_ledger_orders};
 #[doc(hidden)]
 pub use consulted::ConsultedRecord;
+#[doc(hidden)]
+pub use deferrals::{find_deferred_part, plan_deferral};
 pub use facts::TieOutFacts;
 pub use keys::RULE_KEYS;
 pub use month::BookMonth;

@@ -9,7 +9,7 @@ use syncline_model::value::{SmolStr, Value};
 use crate::facts::FactTime;
 
 /// No amount or quantity is as large as this, so no sum of them overflows.
-const AMOUNT_MAX: i64 = 1_000_000_000_000_000;
+pub(crate) const AMOUNT_MAX: i64 = 1_000_000_000_000_000;
 
 /// A map within a page of figures, or within the planner's input.
 pub(crate) struct PageRecord<'p> {
@@ -25,6 +25,16 @@ impl PageRecord<'_> {
 
     pub(crate) fn read_text(&self, name: &str) -> SmolStr {
         self.get(name).map_or_default(to_text)
+    }
+
+    /// Returns a member's text, unless it is absent or empty.
+    pub(crate) fn find_text(&self, name: &str) -> Option<SmolStr> {
+        Some(self.read_text(name)).filter(|text| !text.is_empty())
+    }
+
+    /// Returns a member that is a map. An absent one has no members.
+    pub(crate) fn open(&self, name: &str) -> Self {
+        Self { value: self.value.get(name).unwrap_or(&Value::Null), ..*self }
     }
 
     pub(crate) fn read_texts(&self, name: &str) -> Vec<SmolStr> {
@@ -56,8 +66,7 @@ impl PageRecord<'_> {
     }
 
     pub(crate) fn read_money(&self, name: &str) -> Result<MoneyAmount, String> {
-        let inner = PageRecord { value: self.get(name).unwrap_or(&Value::Null), ..*self };
-        inner.to_money().map_err(|why| format!("`{name}`: {why}"))
+        self.open(name).to_money().map_err(|why| format!("`{name}`: {why}"))
     }
 
     pub(crate) fn read_day(&self, name: &str) -> Result<Date, String> {

@@ -4,7 +4,6 @@ use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
 
-use super::{find_text, open_member};
 use crate::record::PageRecord;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -97,18 +96,18 @@ impl WantedBooking {
         let read_money = |name| record.read_optional(name, PageRecord::read_money);
         let parts =
             record.read_all("parts", |part| Ok([part.read_money("net")?, part.read_money("tax")?]))?;
-        let order = open_member(record, "order");
+        let order = record.open("order");
         Ok(Self {
             kind: record.read_word("kind", &BookingKind::WORDS)?,
             reference: record.read_text("reference"),
-            customer_id: find_text(record, "customer_id"),
-            target_customer_id: find_text(&open_member(record, "target"), "customer_id"),
+            customer_id: record.find_text("customer_id"),
+            target_customer_id: record.open("target").find_text("customer_id"),
             total: read_money("total")?,
             tax: read_money("tax")?,
             fees: read_money("fees")?,
             apply: read_money("apply")?,
             parts: record.get("parts").map(|_| parts.concat()),
-            terms: find_text(&order, "terms"),
+            terms: order.find_text("terms"),
             has_liability: order
                 .read_all("lines", |line| Ok(line.get("liability").is_some()))?
                 .contains(&true),
@@ -157,17 +156,17 @@ impl LedgerBooking {
         Ok(Self {
             value: record.value.clone(),
             id: record.read_text("id"),
-            number: find_text(record, "number"),
+            number: record.find_text("number"),
             standing: record.read_word("standing", &Standing::WORDS)?,
-            customer_id: find_text(record, "customer_id"),
+            customer_id: record.find_text("customer_id"),
             tax: read_part("tax")?.unwrap_or_else(|| zero.clone()),
             fees: read_part("fees")?.unwrap_or(zero),
             applied: record.read_optional("applied", PageRecord::read_money)?,
-            other_target: find_text(record, "other_target"),
+            other_target: record.find_text("other_target"),
             is_credited: false,
             is_unfinished: record.is_set("is_unfinished"),
             details: record.read_all("details", read_detail)?,
-            advice: find_text(record, "advice"),
+            advice: record.find_text("advice"),
             total,
         })
     }
@@ -229,11 +228,11 @@ impl FoundBookings {
             Ok(BookingTarget {
                 number: target.read_text("number"),
                 open: target.read_money("open")?,
-                customer_id: find_text(&target, "customer_id"),
+                customer_id: target.find_text("customer_id"),
                 standing: standing.transpose()?.unwrap_or(Standing::Posted),
             })
         };
-        let open = |name| record.get(name).map(|_| open_member(record, name));
+        let open = |name| record.get(name).map(|_| record.open(name));
         let read_credited = |invoice: &PageRecord<'_>| {
             Ok((invoice.read_text("id"), invoice.read_optional("credited", PageRecord::read_money)?))
         };

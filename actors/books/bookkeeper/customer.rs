@@ -4,7 +4,7 @@ use syncline_model::hash::Hash;
 use syncline_model::value::{SmolStr, Value};
 
 use super::spelling::{NameLikeness, compare_names};
-use super::{Declaration, LedgerProfile, find_text, open_member};
+use super::{Declaration, LedgerProfile};
 use crate::record::{PageRecord, to_map};
 
 /// The length of the references that order to cash gives to buyers, in hexadecimal digits.
@@ -97,19 +97,19 @@ pub(super) fn choose(
 
 impl WantedCustomer {
     fn read(buyer: &PageRecord<'_>, found: &PageRecord<'_>) -> Self {
-        let party = open_member(buyer, "customer");
+        let party = buyer.open("customer");
         Self {
             kind: match (party.is_set("company"), party.get("id")) {
                 (false, _) => BuyerKind::Person,
                 (true, None) => BuyerKind::NamedFirm,
                 (true, Some(_)) => BuyerKind::KeptFirm,
             },
-            known_id: find_text(buyer, "known_id"),
-            mark: find_text(found, "mark").unwrap_or_else(|| buyer.read_text("reference")),
-            name: find_text(found, "name").unwrap_or_else(|| party.read_text("name")),
+            known_id: buyer.find_text("known_id"),
+            mark: found.find_text("mark").unwrap_or_else(|| buyer.read_text("reference")),
+            name: found.find_text("name").unwrap_or_else(|| party.read_text("name")),
             tax_id: compact(&party.read_text("tax_id")),
             email: party.read_text("email").trim().to_lowercase(),
-            postal_code: compact(&open_member(&party, "address").read_text("postal_code")),
+            postal_code: compact(&party.open("address").read_text("postal_code")),
         }
     }
 
@@ -287,13 +287,13 @@ impl LedgerCustomer {
         let read_compact = |name| {
             record.read_texts(name).iter().map(|text| compact(text)).filter(|text| !text.is_empty()).collect()
         };
-        let id = find_text(record, "id").ok_or("`id` is missing")?;
+        let id = record.find_text("id").ok_or("`id` is missing")?;
         Ok(Self {
             name: record.read_text("name"),
-            code: find_text(record, "code"),
+            code: record.find_text("code"),
             is_archived: record.is_set("is_archived"),
             is_branch: record.is_set("is_branch"),
-            stands_for: find_text(record, "stands_for").filter(|other| *other != id),
+            stands_for: record.find_text("stands_for").filter(|other| *other != id),
             marks: record.read_texts("marks"),
             tax_ids: read_compact("tax_ids"),
             tax_id_ending: compact(&record.read_text("tax_id_ending")),

@@ -23,6 +23,8 @@ pub(super) static FUNCTIONS: &[Function] = &[
         ValueType::Map,
         judge_booking,
     ),
+    Function::new("plan_deferral", &[Anything, Anything, Anything, Anything], ValueType::Map, plan_deferral),
+    Function::new("find_deferred_part", &[Anything, Anything, Text], ValueType::Any, find_deferred_part),
     Function::new("read_remittance", &[Text], ValueType::Map, read_remittance),
     Function::new("match_transfer", &[Anything, List], ValueType::Map, match_transfer),
     Function::new("compare_names", &[Text, Text], ValueType::Text, compare_names),
@@ -30,6 +32,10 @@ pub(super) static FUNCTIONS: &[Function] = &[
 
 fn list_values(args: &Args<'_, '_>) -> Result<Vec<Value>, EvalFault> {
     args.given.iter().map(|given| given.clone().into_value()).collect()
+}
+
+fn count(list: Option<&Value>) -> usize {
+    list.and_then(Value::as_list).map_or(0, <[Value]>::len)
 }
 
 fn get_text(value: Option<&Value>) -> &str {
@@ -41,7 +47,7 @@ fn choose_customer<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
     let [edition, ledger, buyer, found] = &values[..] else {
         return Err(args.fault("it takes four arguments"));
     };
-    spend(found.get("customers").and_then(Value::as_list).map_or(0, <[Value]>::len))?;
+    spend(count(found.get("customers")))?;
     syncline_books::choose_customer(edition, ledger, buyer, found)
         .map(Val::Made)
         .map_err(|why| args.fault(&why))
@@ -52,9 +58,30 @@ fn judge_booking<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
     let [edition, stage, ledger, wanted, answer] = &values[..] else {
         return Err(args.fault("it takes five arguments"));
     };
-    spend(wanted.path("order.lines").and_then(Value::as_list).map_or(0, <[Value]>::len))?;
+    spend(count(wanted.path("order.lines")))?;
     let judged = syncline_books::judge_booking(edition, get_text(Some(stage)), ledger, wanted, answer);
     judged.map(Val::Made).map_err(|why| args.fault(&why))
+}
+
+fn plan_deferral<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
+    let values = list_values(args)?;
+    let [edition, wanted, posted, books] = &values[..] else {
+        return Err(args.fault("it takes four arguments"));
+    };
+    let documents = wanted.get("documents").and_then(Value::as_list).unwrap_or_default();
+    let lines: usize = documents.iter().map(|document| count(document.get("lines"))).sum();
+    spend(lines.saturating_mul(count(posted.path("invoice.lines"))) / 64)?;
+    let plan =
+        syncline_books::plan_deferral(edition, wanted, posted, books).map_err(|why| args.fault(&why))?;
+    spend(count(plan.get("entries")))?;
+    Ok(Val::Made(plan))
+}
+
+fn find_deferred_part<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
+    let values = list_values(args)?;
+    let [edition, line, day] = &values[..] else { return Err(args.fault("it takes three arguments")) };
+    let part = syncline_books::find_deferred_part(edition, line, get_text(Some(day)));
+    part.map(Val::Made).map_err(|why| args.fault(&why))
 }
 
 fn read_remittance<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
@@ -94,7 +121,6 @@ fn call<'a>(args: &Args<'_, 'a>, function: SaleFunction) -> EvalResult<'a> {
     let [facts, books, third] = &values[..] else {
         return Err(args.fault("it takes three arguments"));
     };
-    let count = |list: Option<&Value>| list.and_then(Value::as_list).map_or(0, <[Value]>::len);
     let events = count(Some(books)) + count(facts.get("payments")) + count(facts.get("refunds"));
     spend(count(facts.path("order.lines")) + events.saturating_mul(events) / 16)?;
     function(facts, books, third).map(Val::Made).map_err(|why| args.fault(&why))

@@ -258,8 +258,7 @@ shared:
       clear: {when: "steps.lost != null", expect: [{that: "steps.lost.refusal == ''", else: steps.lost.refusal}]}
     result: "merge(steps.invoice, default(steps.lost.adds, {}))"
 
-  # For the role `revenue` of the package subscription, which describes the operations that this calls. The rule is in
-  # commerce/with/subscription/functions/deferrals.yaml.
+  # For the role `revenue` of the package subscription, which describes the operations that this calls. The rule is in actors/books/deferrals.rs.
   defer_revenue:
     needs: save_entries
     expect: []                                        # `compare_booking` compares each entry
@@ -287,21 +286,13 @@ shared:
           date: input.invoice.date
           customer_id?: steps.invoice.customer_id
       others: {each: distinct(steps.searches), call: find_posted_documents, with: item, result: result.documents}
-      matched:
-        each: "steps.invoice == null ? [] : input.documents"
-        result: {wanted: item, posted: "default(item.reference, '') == input.reference ? steps.invoice : find_posted_document(item, flatten(steps.others))"}
-      ready:
-        each: "steps.matched.filter(one, one.posted != null)"
-        result: "merge(item, {'shares': list_posted_shares(item.wanted, item.posted, steps.invoice)})"
-      clear:
-        each: steps.ready
-        expect:
-          - that: "item.shares.all(share, share.earned != null && share.booked != null)"
-            else: "item.posted.number + ' has several accounts, and does not show which of them a service is on'"
-      books: {when: size(steps.ready) > 0, call: find_deferral_account, with: {}}
+      books: {when: "steps.invoice != null", call: find_deferral_account, with: {}}
       prefix: {result: "'Deferral for ' + input.reference + ':'"}
-      planned: {each: steps.ready, result: "plan_deferral(steps.prefix + ' ' + item.wanted.id, item.shares, item.posted, steps.books)"}
-      entries: {result: flatten(steps.planned)}
+      plan:
+        when: "steps.invoice != null"
+        result: "plan_deferral(1, {'prefix': steps.prefix, 'documents': input.documents}, {'invoice': steps.invoice, 'others': flatten(steps.others)}, steps.books)"
+      clear: {when: "steps.plan != null", expect: [{that: "steps.plan.refusal == ''", else: steps.plan.refusal}]}
+      entries: {result: "default(steps.plan.entries, [])"}
       found:
         when: size(steps.entries) > 0
         call: find_entries
@@ -326,4 +317,4 @@ shared:
         expect: [{that: has(result.booking), else: "'the ERP has not kept the entry ' + item.reference"}]
         result: "merge(to_entry_request(item), result)"
       posted: {each: steps.compared, unless: "item.booking.standing != 'draft'", call: post_booking, with: item}
-    result: {missing: "size(input.documents) - size(steps.ready)"}
+    result: {missing: "default(steps.plan.missing, size(input.documents))"}

@@ -49,4 +49,5 @@ types:
   posted_document: {number: text, reference: text, customer_id?: text, day: date, rate: number, lines: [{sku?: text, net: money, account: text}]}
 
   # A positive amount is a debit, and `total` is their sum. Each line gets the `text`. `is_first` is true for the entry that defers.
-  deferral_entry: {reference: text, date: date, text: text, total: money, lines: [{account: text, amount: number}], is_first: bool, booking?: map}
+  # `document` is the number of the posted_document.
+  deferral_entry: {document: text, reference: text, date: date, text: text, total: money, lines: [{account: text, amount: number}], is_first: bool, booking?: map}

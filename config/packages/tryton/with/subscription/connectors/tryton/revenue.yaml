@@ -26,7 +26,7 @@ operations:
     steps:
       lines: {result: "input.lines.filter(line, !has(line.share_of))"}
       products: {each: steps.lines, expect: [{that: has(item.sku), else: "'a line has a period and no product, which Tryton cannot defer'"}]}
-      fields: {result: "'reference party journal move.date untaxed_amount line_lines.amount line_lines.account line_lines.product.code ' + tryton_rate_fields()"}
+      fields: {result: "'number reference party journal move.date line_lines.amount line_lines.account line_lines.product.code ' + tryton_rate_fields()"}
       invoices:
         call: find
         with: {model: "'account.invoice'", domain: "tryton_invoice_domain(input.reference) + [['state', 'in', ['posted', 'paid']]]", fields: steps.fields}
@@ -51,19 +51,18 @@ operations:
           steps.keys.transformList(i, key, default(steps.posted[key][size(steps.keys.transformList(j, other, j < i && other == key, j))], null))
       known: {result: "steps.lines.transformList(i, line, steps.found[i] != null, merge(line, steps.found[i]))"}
       deferred:
-        each: "steps.known.map(line, line.until.substring(0, 7) > line.booked_on.substring(0, 7), merge(line, find_deferred_part(line, line.booked_on)))"
+        each: "steps.known.map(line, {'line': line, 'left': find_deferred_part(1, line, line.booked_on)}).filter(one, one.left != null)"
         call: defer_line
-        with: {id: item.id, journal: item.journal, from: item.from, until: item.until, share: item.part}
-      wholes:
-        each: "index_by(input.lines.map(line, has(line.share_of), {'id': line.share_of.id, 'line': line}), 'id').transformList(id, same, same.map(one, one.line))"
-        result: {lines: item, document: "tryton_find_whole(item[0], default(steps.notes.rows, []) + steps.invoices.rows)"}
+        with: {id: item.line.id, journal: item.line.journal, from: item.left.from, until: item.line.until, share: item.left.part}
+      shares: {result: "input.lines.filter(line, has(line.share_of))"}
+      wholes: {result: "index_by(steps.shares.map(line, merge(line, {'id': line.share_of.id})), 'id').transformList(id, same, merge(same[0].share_of, {'lines': same}))"}
       shared:
-        each: "steps.wholes.filter(one, one.document != null)"
+        when: "size(steps.wholes) > 0 && size(steps.invoices.rows) > 0"
         call: defer_shares
-        with: {lines: item.lines, document: item.document, invoice: "steps.invoices.rows[0]"}
-    result: {missing: "size(steps.lines) - size(steps.known) + size(steps.wholes.filter(one, one.document == null))"}
+        with: {documents: steps.wholes, invoice: "steps.invoices.rows[0]", posted: "steps.notes.rows + steps.invoices.rows"}
+    result: {missing: "size(steps.lines) - size(steps.known) + default(steps.shared.missing, size(steps.wholes))"}
 
-  # Tryton defers only a line that has a service as its product. So this posts our own moves for the `lines` of the `document`.
+  # Tryton defers only a line that has a service as its product. So this posts our own moves for the `documents`, which name only an amount.
   defer_shares:
     steps:
       company: {call: read_company}
@@ -71,33 +70,43 @@ operations:
         call: read
         with: {model: "'account.configuration'", id: "1", fields: "'deferred_account_revenue.party_required'"}
         expect: [{that: "result.deferred_account_revenue != null", else: "'Tryton has no account for deferred revenue'"}]
-        result: {account: result.deferred_account_revenue.id, party: "tryton_is_set(result.deferred_account_revenue.party_required) ? input.document.party : null"}
-      day: {result: tryton_to_date(input.document.move.date)}
-      shares: {result: "input.lines.map(line, line.until.substring(0, 7) > steps.day.substring(0, 7), tryton_share(line, input.document, input.invoice, steps.company.currency))"}
-      until: {result: "math.greatest(input.lines.map(line, line.until))"}
+        result: {account: string(result.deferred_account_revenue.id), needs_party: tryton_is_set(result.deferred_account_revenue.party_required)}
+      until: {result: "math.greatest(flatten(input.documents.map(one, one.lines.map(line, line.until))))"}
       periods:
         call: find
         with:
           model: "'account.period'"
           domain: >-
-            [['company', '=', tryton_company()], ['type', '=', 'standard'], ['end_date', '>=', tryton_date(steps.day)], ['start_date', '<=', tryton_date(steps.until)]]
+            [['company', '=', tryton_company()], ['type', '=', 'standard'], ['start_date', '<=', tryton_date(steps.until)],
+             ['end_date', '>=', tryton_date(math.least(input.posted.map(row, tryton_to_date(row.move.date))))]]
           order: "[['start_date', 'ASC']]"
           fields: "'start_date end_date'"
-        result: "result.rows.map(row, {'from': math.greatest(steps.day, tryton_to_date(row.start_date)), 'until': tryton_to_date(row.end_date)})"
+        result: "result.rows.map(row, {'from': tryton_to_date(row.start_date), 'until': tryton_to_date(row.end_date)})"
+      plan:
+        result: >-
+          plan_deferral(1, {'prefix': 'Deferral of', 'documents': input.documents},
+          {'invoice': tryton_to_posted_document(input.invoice), 'others': input.posted.map(row, tryton_to_posted_document(row))},
+          {'account': steps.settings.account, 'currency': steps.company.currency, 'periods': steps.periods})
+      clear: {expect: [{that: "steps.plan.refusal == ''", else: steps.plan.refusal}]}
       posted:
-        each: "list_deferral_entries('Deferral of ' + input.lines[0].share_of.id, steps.shares, steps.periods, steps.settings).filter(one, size(one.lines) > 0)"
+        each: "steps.plan.entries.map(entry, {'entry': entry, 'row': input.posted.filter(row, row.number == entry.document)[0]})"
         call: book
         with:
           kind: "'entry'"
-          reference: item.reference
-          date: item.date
-          total: "money(sum(item.lines.map(line, line.amount > 0, line.amount)), steps.company.currency)"
-          hint: {journal: input.document.journal, origin: "'account.invoice,' + string(input.document.id)", lines: item.lines}
+          reference: item.entry.reference
+          date: item.entry.date
+          total: item.entry.total
+          hint:
+            journal: item.row.journal
+            origin: "'account.invoice,' + string(item.row.id)"
+            lines: >-
+              item.entry.lines.map(line, {'account': int(line.account), 'amount': line.amount,
+              'party': line.account == steps.settings.account && steps.settings.needs_party ? item.row.party : null})
       complete:
         expect:
-          - that: "size(steps.shares) == 0 || last(steps.periods).until >= steps.until"
+          - that: "size(steps.plan.entries) == 0 || last(steps.periods).until >= steps.until"
             else: "'Tryton has no periods up to ' + steps.until + ' yet: create their fiscal year, and try again'"
-    result: {}
+    result: {missing: steps.plan.missing}
 
   # Tryton's form fills in the line's amount in the company's currency.
   defer_line:
