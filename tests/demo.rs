@@ -161,9 +161,7 @@ impl Demo {
         for name in polled {
             let path = format!("entities/poll/{name}");
             let seq = self.wait_for(&path, |poll| poll["status"] == "idle").await["seq"].as_u64();
-            // If the schedule has begun a poll meanwhile, that one is the round.
-            let ran = self.try_run(&["source", "poll", name]);
-            assert!(ran.as_ref().err().is_none_or(|said| said.contains("out of turn")), "{name}: {ran:?}");
+            self.try_run(&["source", "poll", name]).unwrap();
             self.wait_for(&path, |poll| poll["status"] == "idle" && poll["seq"].as_u64() > seq).await;
         }
         self.wait_until_quiet().await;

@@ -1,10 +1,16 @@
 //! `syncline source`: lists sources and controls their polling.
 
+use std::time::{Duration, Instant};
+
 use syncline_api::{self as api, Page};
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;
 use super::{CliError, show};
+
+/// How long a command that begins a poll waits for the end of one that is under way.
+const WAIT_MAX: Duration = Duration::from_mins(1);
+const LOOK: Duration = Duration::from_millis(200);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -28,7 +34,7 @@ pub(super) enum SourceCommand {
         #[command(flatten)]
         to: NodeOptions,
     },
-    /// Poll a source now.
+    /// Poll a source now. If a poll is under way, wait up to a minute for its end.
     Poll {
         /// The source's name.
         name: String,
@@ -99,13 +105,46 @@ impl SourceCommand {
                 CliError::input(why).fix("to get one again, publish it again, or rewind a topic or stream")
             );
         }
-        let outcome = client.send_command(&format!("poll/{name}"), command, data).await.map_err(|error| match error {
-            CliError::Failed(why) if why.problem.as_deref() == Some("rejected") => CliError::Failed(why)
-                .fix("`syncline source list` shows what it is doing. Wait until a poll under way has ended, or resume a paused source"),
-            other => other,
-        })?;
+        let outcome = send_in_turn(&client, &name, command, &data).await?;
         out.print_value(&outcome, |outcome| show::render_outcome(outcome, out))
     }
+}
+
+async fn send_in_turn(
+    client: &Client,
+    name: &str,
+    command: &str,
+    data: &serde_json::Value,
+) -> Result<api::MessageOutcome, CliError> {
+    let (entity, deadline) = (format!("poll/{name}"), Instant::now() + WAIT_MAX);
+    let begins_poll = matches!(command, "poll.now" | "poll.rewind");
+    let mut was_rejected = false;
+    loop {
+        while begins_poll && Instant::now() < deadline && read_status(client, name).await? == "asking" {
+            tokio::time::sleep(LOOK).await;
+        }
+        match client.send_command(&entity, command, data).await {
+            Err(CliError::Failed(why)) if why.problem.as_deref() == Some("rejected") => {
+                // The schedule may have begun a poll between the look and the command.
+                if was_rejected
+                    || !begins_poll
+                    || !matches!(&*read_status(client, name).await?, "asking" | "idle")
+                {
+                    return Err(CliError::Failed(why).fix(
+                        "`syncline source list` shows what it is doing. Wait until a poll under way has ended, or resume a paused source",
+                    ));
+                }
+                was_rejected = true;
+            }
+            other => return other,
+        }
+    }
+}
+
+async fn read_status(client: &Client, name: &str) -> Result<String, CliError> {
+    let known: Page<api::SourceDetails> = client.get(&["v1", "sources"], &[]).await?;
+    let source = known.items.into_iter().find(|source| source.name == name);
+    Ok(source.and_then(|source| source.poll).map_or_default(|poll| poll.status))
 }
 
 fn check_polled(known: &[api::SourceDetails], name: &str) -> Result<(), CliError> {

@@ -14,7 +14,7 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 
 from alterations import Alteration, keep, retype
-from kit import Answer, Integration, Node, Refused, Server, parse_json, to_json
+from kit import Answer, Integration, Node, Server, parse_json, to_json
 from order_sources import START
 
 from tests.kit.node import PATIENCE
@@ -122,10 +122,7 @@ class Scene(contextlib.ExitStack):
 
     def poll(self, *sources):
         for source in sources:
-            try:
-                self.node.run_program("source", "poll", source)
-            except Refused as refusal:
-                assert "out of turn" in str(refusal)
+            self.node.poll(source)
 
     def is_calling(self):
         return any(one["waiting"] or one["in_flight"] for one in self.node.request("GET", "/v1/connectors").body["items"])

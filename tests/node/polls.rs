@@ -16,6 +16,7 @@ use syncline_actors::id::EntityId;
 
 use super::{PROCESS, SCHEMA, build_node};
 use crate::support::net::client;
+use crate::support::program::syncline;
 
 const CONNECTOR: &str = r#"
 connector: scans
@@ -261,6 +262,31 @@ async fn a_pause_takes_effect_when_the_call_in_flight_has_ended() {
     command(&node, "poll.now", json!({})).await;
     let fields = idle_at(&node, "30").await;
     assert_eq!((&fields["accepted"], &fields["page"]), (&json!(20), &json!(2)), "what was left: {fields}");
+    assert!(node.stop().await);
+}
+
+#[tokio::test]
+async fn the_command_to_poll_waits_for_a_poll_that_is_under_way() {
+    let directory = tempfile::tempdir().unwrap();
+    let scans = Scans::new(3, 10);
+    scans.down.store(true, Ordering::SeqCst);
+    let files = files("1h", "{latency: minutes, failure_tolerance: 1h}");
+    let node = build_node(directory.path(), &files).wire(scans.clone()).start().await;
+    until("the first poll", async || poll(&node).await.filter(|(status, _)| status == "asking")).await;
+    let url = format!("http://{}", node.address());
+    let run = |verb| syncline(["source", verb, "scans", "--node", &url]).into_async().output();
+    let recover = async {
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        scans.down.store(false, Ordering::SeqCst);
+    };
+    let (ran, ()) = tokio::join!(run("poll"), recover);
+    assert!(ran.as_ref().unwrap().status.success(), "{ran:?}");
+    let fields = idle_at(&node, "3").await;
+    assert_eq!((&fields["page"], &fields["read"]), (&json!(1), &json!(0)), "a second run: {fields}");
+
+    assert!(run("pause").await.unwrap().status.success());
+    let refused = String::from_utf8(run("poll").await.unwrap().stderr).unwrap();
+    assert!(refused.contains("out of turn") && refused.contains("paused"), "{refused}");
     assert!(node.stop().await);
 }
 

@@ -268,17 +268,7 @@ class Node(base.Node):
         return self.integration.run_program(*arguments, "--node", self.url, "--token", f"file:{self.data / 'token'}")
 
     def poll(self, source):
-        """Starts a poll, once a scheduled one that is under way has ended."""
-
-        def is_accepted():
-            try:
-                self.run_program("source", "poll", source)
-            except Refused as refusal:
-                assert "out of turn" in str(refusal)
-                return False
-            return True
-
-        self.wait_until(is_accepted, f"the poll of {source}")
+        self.run_program("source", "poll", source)
 
     def send(self, entity, event, data, event_id=None):
         """Sends an event to an entity such as `order/A-1`, as a source would. One that is repeated has the same id."""
