@@ -1,4 +1,7 @@
-"""Real programs for deals: Odoo's CRM, Tryton's books, Roundup as the desk, and perhaps a second Odoo as the warehouse."""
+"""Real programs for deals: Odoo's CRM, Tryton's books, Roundup as the desk, and perhaps a second Odoo as the warehouse.
+
+With REDIS=1, the node's store is Redis.
+"""
 
 import datetime
 import itertools
@@ -13,7 +16,7 @@ from tests.systems.company import overlay
 from . import odoo, tryton
 from .common import find_ports
 from .odoo_server import Apps
-from .office import Desk
+from .office import Desk, open_store
 from .proxy import Proxy
 from .scenario import HOME, Scenario
 
@@ -157,6 +160,6 @@ def open_site(work, warehouse_class=None, has_mail=False, **settings):
         for name in names:
             if name != erp.system:
                 site.integration.check(name)
-        with site.node:
+        with open_store(site.node, work), site.node:
             site.wait_until_idle()
             yield site
