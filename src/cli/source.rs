@@ -1,6 +1,6 @@
 //! `syncline source`: lists sources and controls their polling.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use syncline_api::{self as api, Page};
 
@@ -8,9 +8,9 @@ use super::client::{Client, NodeOptions};
 use super::output::Printer;
 use super::{CliError, show};
 
-/// How long a command that begins a poll waits for the end of one that is under way.
-const WAIT_MAX: Duration = Duration::from_mins(1);
 const LOOK: Duration = Duration::from_millis(200);
+/// So a command that begins a poll waits about a minute for the end of one that is under way.
+const LOOKS_MAX: usize = 300;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -116,11 +116,11 @@ async fn send_in_turn(
     command: &str,
     data: &serde_json::Value,
 ) -> Result<api::MessageOutcome, CliError> {
-    let (entity, deadline) = (format!("poll/{name}"), Instant::now() + WAIT_MAX);
+    let (entity, mut looks) = (format!("poll/{name}"), 0..LOOKS_MAX);
     let begins_poll = matches!(command, "poll.now" | "poll.rewind");
     let mut was_rejected = false;
     loop {
-        while begins_poll && Instant::now() < deadline && read_status(client, name).await? == "asking" {
+        while begins_poll && looks.next().is_some() && read_status(client, name).await? == "asking" {
             tokio::time::sleep(LOOK).await;
         }
         match client.send_command(&entity, command, data).await {
