@@ -49,7 +49,9 @@ pub fn plan_deferral(
             continue;
         };
         let name = format!("{} {}", wanted.read_text("prefix"), document.id);
-        let planned = document.list_shares(posted, &invoice).and_then(|all| books.plan(&name, &all, posted));
+        let planned = document
+            .list_shares(posted, &invoice)
+            .and_then(|all| books.plan(&name, &all, posted, invoice.rate));
         match planned {
             Ok(planned) => entries.extend(planned),
             Err(why) => return Ok(to_plan(Vec::new(), missing, &format!("{} {why}", posted.number))),
@@ -115,13 +117,15 @@ impl DeferralBooks {
         touched.map(|period| DaySpan { from: period.from.max(days.from), ..period }).collect()
     }
 
-    /// Returns a document's entries, in the currency of the books and at the document's rate. The text of a foreign one has the deferred
-    /// amount in both currencies. The function `to_ledger_deferral` reads that and the reference for the tie-out.
+    /// Returns a document's entries in the currency of the books. They have the `rate` of the invoice, so that a credit takes off later
+    /// months just what the invoice has put there. The text of a foreign one has the deferred amount in both currencies. The function
+    /// `to_ledger_deferral` reads that and the reference for the tie-out.
     fn plan(
         &self,
         name: &str,
         shares: &[RevenueShare<'_>],
         posted: &PostedDocument,
+        rate: Decimal,
     ) -> Result<Vec<Value>, String> {
         let Some(last) = shares.iter().max_by_key(|share| share.days.until) else { return Ok(Vec::new()) };
         let until = last.days.until;
@@ -131,7 +135,7 @@ impl DeferralBooks {
             ));
         }
         let periods = self.list_periods(DaySpan { from: posted.day, until });
-        let convert = |share| self.convert(share, posted.rate);
+        let convert = |share| self.convert(share, rate);
         let converted = shares.iter().map(convert).collect::<Result<Vec<_>, _>>()?;
         let foreign = if last.amount.currency() == self.zero.currency() {
             Vec::new()

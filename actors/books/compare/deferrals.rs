@@ -54,6 +54,11 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         }
         return;
     };
+    if deferrals.iter().any(|one| month.has(one.day)) {
+        let limit =
+            "Deferred revenue is compared for each sale, but not by the account on which it is earned.";
+        sheet.limits.insert(limit.to_owned());
+    }
     let mut sales = BTreeMap::<SmolStr, SaleDeferrals<'_>>::new();
     for (place, period) in facts.periods.iter().enumerate() {
         sales.entry(simplify(&period.origin.id)).or_default().periods.push((place, period));

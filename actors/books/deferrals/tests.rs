@@ -110,6 +110,16 @@ fn a_foreign_document_names_both_amounts() {
 }
 
 #[test]
+fn a_credit_at_another_rate_ends_what_the_invoice_has_deferred() {
+    let wanted = json!({"id": "2", "net": "-62 USD", "lines": [build_line("A", "-62 USD", "2027-12-01", "2028-01-31")]});
+    let mut invoice = build_posted("I", "2027-11-01", &[["A", "92 USD", "sales"]]);
+    invoice["rate"] = json!(0.5);
+    let note = build_posted("I-C", "2027-12-01", &[["A", "62 USD", "sales"]]);
+    let entries = describe(&plan(&wanted, &invoice, &[note], &Json::Null).unwrap());
+    assert_eq!(entries[1], "2028-01-01 31.00 USD = 15.50 EUR: sales 15.50, later -15.50");
+}
+
+#[test]
 fn the_days_after_the_last_period_of_an_erp_stay_deferred() {
     let wanted = build_invoice(&[build_line("A", "365 EUR", "2027-07-01", "2028-06-29")]);
     let invoice = build_posted("I", "2027-07-01", &[["A", "365 EUR", "sales"]]);

@@ -89,6 +89,11 @@ hooks:
 
 changes:
   - version: 3
+    fixes: money
+    note: >-
+      If an invoice with a negative line on another revenue account was credited in full, that account kept its amount, and the others got
+      too little back.
+  - version: 3
     note: It can fill the role `revenue` of `subscription`, with journal entries. Nothing is deferred until company.yaml gives it that role.
   - version: 3
     note: An order's page links to its sales order and its invoice, and no longer to the contacts with their ids.

@@ -89,6 +89,11 @@ hooks:
 
 changes:
   - version: 3
+    fixes: money
+    note: >-
+      If an invoice with a negative line on another revenue account was credited in full, that account kept its amount, and the others got
+      too little back. A credit note in a foreign currency left revenue in later months if its rate differed from its invoice's.
+  - version: 3
     note: An order's page links to its sales order and its invoice.
   - version: 3
     note: "`connectors check` compares our fields with Tryton's models, and plans the orders of new customers."

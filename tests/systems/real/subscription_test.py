@@ -403,6 +403,23 @@ def test_a_late_invoice_in_dollars_is_not_converted_at_a_later_rate_unasked(site
     assert "convert it at the other rate of that day" in site.list_questions()[f"order/billing-{invoice['number']}"]
 
 
+def test_a_credit_in_dollars_at_another_rate_leaves_nothing_in_later_months(site):
+    billing, names = site.billing, {"Line": False, "Amount": True}
+    invoices = [billing.issue(billing.add_customer(name), day("11-03"), (6200, day("12-01"), day("02-01", 1))) for name in names]
+    for invoice in invoices:
+        invoice["currency"] = "usd"
+    site.poll()
+    site.wait_until_idle()
+    assert [list(site.read_revenue(name)) for name in names] == [["12", f"{YEAR + 1}-01"]] * 2
+    site.erp.do("add_rate", "USD", day("12-01"), "4")
+    for invoice, is_bare in zip(invoices, names.values(), strict=True):
+        billing.credit(invoice, day("12-01"), 6200, "due", is_bare=is_bare)["currency"] = "usd"
+    site.poll()
+    site.wait_until_idle()
+    assert [list(site.read_revenue(name)) for name in names] == [["12"]] * 2
+    assert site.compare_deferrals(day("12")) == []
+
+
 def test_a_credit_note_that_is_voided_is_a_question(site):
     billing = site.billing
     invoice = billing.issue(billing.add_customer("Undone"), day("12-01"), (3100, day("12-01"), day("01-01", 1)))

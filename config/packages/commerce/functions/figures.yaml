@@ -119,4 +119,13 @@ functions:
     returns: list
     let:
       known: "index_by(ids.map(id, {'id': id}), 'id')"
-    is: "entries.filter(entry, !(entry.id in known && entry.kind == 'other' && entry.lines.all(line, line.account in ['revenue', 'other'])))"
+    # After a change between plans of one price, an entry of ours has only revenue accounts.
+    is: >-
+      entries.filter(entry, !(entry.kind == 'other' && entry.lines.all(line, line.account in ['revenue', 'other'])
+      && (entry.id in known || default(entry.references, []).exists(text, text.matches(r'^Deferral for \S+: ')))))
+    examples:
+      - entries:
+          - {id: "1", kind: other, references: ["Deferral for billing-7: 7"], lines: [{account: revenue}, {account: revenue}]}
+          - {id: "2", kind: other, references: [billing-7], lines: [{account: revenue}]}
+        ids: []
+        is: [{id: "2", kind: other, references: [billing-7], lines: [{account: revenue}]}]

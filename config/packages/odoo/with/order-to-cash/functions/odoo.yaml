@@ -288,14 +288,17 @@ functions:
     returns: list
     let:
       sold: "index_by(rows.filter(row, row.tax_ids == booking.taxes && row.left > 0), 'sku')"
-      own: "fit_goods(goods.filter(one, !has(part.shipping) && one.sku in sold && one.quantity <= sum(sold[one.sku].map(row, row.left))), part.net)"
+      named: "goods.filter(one, !has(part.shipping) && one.sku in sold && one.quantity <= sum(sold[one.sku].map(row, row.left)))"
+      # If all is credited, each account gets back what it has, also that of a discount.
+      is_whole: "size(booking.accounts) > 1 && sum(booking.accounts.map(one, one.net)) == part.net.amount"
+      own: "is_whole && part.net > 0 ? named : fit_goods(named, part.net)"
       rest: "merge(part, {'net': part.net - sum(own.map(one, one.net)), 'tax': part.tax * 0})"
       goods_lines: "flatten(own.map(one, odoo_goods_lines(one, sold[one.sku])))"
       shipping: "rows.map(row, has(part.shipping) && row.sku == odoo_setting('shipping_product'), row.account_id[0])"
       left: >-
         booking.accounts.map(one, size(shipping) == 0 || one.id in shipping, merge(one, {'net': round(one.net - sum(goods_lines.map(line, line.account_id == one.id, line.price * line.quantity)),
         decimals(part.net.currency))})).filter(one, one.net != 0)
-      lines: "goods_lines + (rest.net == 0 && size(own) > 0 ? [] : odoo_credit_lines(rest, size(left) == 0 ? booking : merge(booking, {'accounts': left})))"
+      lines: "goods_lines + (rest.net == 0 && size(own) > 0 && !(is_whole && size(left) > 0) ? [] : odoo_credit_lines(rest, size(left) == 0 ? booking : merge(booking, {'accounts': left})))"
     is: "lines.transformList(i, line, i == 0 ? merge(line, {'tax': part.tax}) : line)"
 
   # `row` is an invoice or a sales order.

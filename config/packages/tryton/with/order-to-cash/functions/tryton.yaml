@@ -116,7 +116,7 @@ functions:
     returns: text
     is: >-
       tryton_invoice_fields() + ' journal invoice_address party_tax_identifier '
-      + tryton_fields('line_lines.', 'product.code unit description')
+      + tryton_fields('line_lines.', 'product.code quantity unit description')
 
   tryton_move_fields:
     returns: text

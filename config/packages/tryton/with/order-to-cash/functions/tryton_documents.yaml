@@ -230,7 +230,12 @@ functions:
     returns: list
     let:
       sold: "index_by(group.lines.map(line, default(line.product.code, null) != null, merge(line, {'sku': line.product.code})), 'sku')"
-      own: "fit_goods(goods.filter(one, !has(part.shipping) && one.sku in sold), part.net)"
+      named: "goods.filter(one, !has(part.shipping) && one.sku in sold)"
+      own: "fit_goods(named, part.net)"
+      # If all is credited and a discount lowers the goods, each line is reversed, so that each account gets back what it has.
+      is_reversed: >-
+        size(named) > 0 && part.net > 0 && sum(named.map(one, one.net)) > part.net && size(index_by(group.lines, 'account')) > 1
+        && sum(group.lines.map(line, tryton_number(line.amount))) == part.net.amount
       rest: "part.net - sum(own.map(one, one.net))"
       # What is credited beside goods is shipping or a fee, as far as the invoice has those.
       others: "group.lines.filter(line, line.product == null)"
@@ -238,7 +243,16 @@ functions:
       of_goods: >-
         flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, merge(tryton_credit_line(piece, sold[one.sku][0], group, invoice),
         {'product': sold[one.sku][0].product.id, 'unit': sold[one.sku][0].unit}))))
-    is: "of_goods + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, is_for_others ? merge(group, {'lines': others}) : group, invoice, reason))"
+    is: >-
+      is_reversed ? flatten(group.lines.map(line, tryton_reverse_line(line, group, invoice, part.net.currency)))
+      : of_goods + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, is_for_others ? merge(group, {'lines': others}) : group, invoice, reason))
+
+  tryton_reverse_line:
+    takes: {line: map, group: tryton_group, invoice: tryton_invoice, currency: text}
+    returns: list
+    is: >-
+      tryton_pieces(line.quantity, tryton_money(line.amount, currency)).map(piece, merge(tryton_credit_line(piece, line, group, invoice),
+      line.product == null ? {} : {'product': line.product.id, 'unit': line.unit}))
 
   # Credits a `piece`, which is a quantity and a price, of an invoice's `line`, with the tax rates of the invoice's day.
   tryton_credit_line:

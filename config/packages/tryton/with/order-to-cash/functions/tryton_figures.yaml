@@ -48,14 +48,15 @@ functions:
     returns: bool
     let:
       kinds: "move.lines.map(line, string(line.account) in chart.kinds, chart.kinds[string(line.account)])"
-    is: "kinds.exists(kind, kind != 'revenue') || size(kinds) > 0 && move.lines.all(line, line.account != chart.deferred)"
+      is_deferral: "move.lines.exists(line, line.account == chart.deferred) || default(move.description, '').startsWith('Deferral of ')"
+    is: "kinds.exists(kind, kind != 'revenue') || size(kinds) > 0 && !is_deferral"
 
   tryton_origin_ids:
     takes: {moves: list, model: text}
     returns: [number]
     is: "distinct(moves.map(move, default(move.origin, '').startsWith(model + ','), int(move.origin.split(',')[1])))"
 
-  # Tryton defers in the company's currency, and billing states the document's.
+  # Tryton defers in the company's currency, and billing states the document's. A credit note is deferred at its invoice's rate.
   tryton_deferral:
     takes: {move: map, document?: map, chart: map}
     returns: ledger_deferral
@@ -68,7 +69,9 @@ functions:
       link: "tryton_link('account.move', move.id)"
       day: tryton_to_date(move.date)
       references: "references.filter(text, text != null)"
-      amount: "document == null ? tryton_money(amount, chart.currency) : tryton_money(amount / tryton_booked_rate(document), document.currency.code)"
+      amount: >-
+        document == null ? tryton_money(amount, chart.currency)
+        : tryton_money(amount / tryton_booked_rate(default(document.origin_invoices[0], document)), document.currency.code)
 
   # The revenue account of a category (`get_account` in account_product/product.py), and when that was last `changed`.
   tryton_category_rule:

@@ -200,7 +200,7 @@ operations:
         with:
           model: item[0]
           domain: "[['id', 'in', tryton_origin_ids(steps.traced, item[0])]]"
-          fields: "tryton_fields(item[1], 'reference origin_invoices.reference ' + tryton_rate_fields())"
+          fields: "tryton_fields(item[1], 'reference origin_invoices.reference ' + tryton_rate_fields() + ' ' + tryton_fields('origin_invoices.', tryton_rate_fields()))"
         result: "result.rows.map(row, merge(default(row.invoice_line.invoice, row), {'key': item[0] + ',' + string(row.id)}))"
       by_origin: {result: "index_by(flatten(steps.documents), 'key')"}
     result:

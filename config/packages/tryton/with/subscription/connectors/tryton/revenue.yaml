@@ -42,7 +42,7 @@ operations:
       posted:
         result: >-
           index_by(flatten((steps.invoices.rows + default(steps.notes.rows, [])).map(row, row.line_lines.map(line,
-          {'id': line.id, 'journal': row.journal, 'booked_on': tryton_to_date(row.move.date),
+          {'id': line.id, 'journal': row.journal, 'rate': tryton_booked_rate(row), 'booked_on': tryton_to_date(row.move.date),
           'key': default(line.product.code, '') + ' ' + string(round(tryton_number(line.amount) * 1000, 0))}))), 'key')
       keys: {result: "steps.lines.map(line, line.sku + ' ' + string(round(line.net.amount * 1000, 0)))"}
       # Equal lines are taken in their order.
@@ -50,10 +50,16 @@ operations:
         result: >-
           steps.keys.transformList(i, key, default(steps.posted[key][size(steps.keys.transformList(j, other, j < i && other == key, j))], null))
       known: {result: "steps.lines.transformList(i, line, steps.found[i] != null, merge(line, steps.found[i]))"}
+      # A credit note is deferred at the rate of its invoice, so that it takes off later months just what that has put there.
       deferred:
         each: "steps.known.map(line, {'line': line, 'left': find_deferred_part(1, line, line.booked_on)}).filter(one, one.left != null)"
         call: defer_line
-        with: {id: item.line.id, journal: item.line.journal, from: item.left.from, until: item.line.until, share: item.left.part}
+        with:
+          id: item.line.id
+          journal: item.line.journal
+          from: item.left.from
+          until: item.line.until
+          share: "item.left.part * round(tryton_booked_rate(steps.invoices.rows[0]) / item.line.rate, 12)"
       shares: {result: "input.lines.filter(line, has(line.share_of))"}
       wholes: {result: "index_by(steps.shares.map(line, merge(line, {'id': line.share_of.id})), 'id').transformList(id, same, merge(same[0].share_of, {'lines': same}))"}
       shared:
