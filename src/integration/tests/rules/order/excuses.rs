@@ -36,6 +36,12 @@ pub(super) fn find(Difference { status, input, aspects }: &Difference) -> Option
             && !today.contains("Cancel the order")
     }) {
         Some("the hold of an invoiced deal no longer offers to credit all of it")
+    } else if ["\"cancelled\":true", "\"deal\":true", "\"shipped\":true"]
+        .iter()
+        .all(|text| was("field report", text))
+        && find_aspect("field report").is_some_and(|(.., today)| today.contains("\"shipped\":false"))
+    {
+        Some("a cancelled deal that is lowered no longer counts as shipped")
     } else if aspects.len() == 1 && was("timers", "refused.at.0") {
         Some("only an order that is migrated leaves a refusal by itself because of a SKU")
     } else if input.contains("\"assumed\":true") && was("field report", "\"assumed\":true") {
