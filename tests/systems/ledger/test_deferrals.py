@@ -204,6 +204,12 @@ def test_dollars_are_deferred_at_the_rate_of_their_invoice(site):
     assert site.read_months("deferred") == {"10": f"{61 * rate:.2f}", "11": f"{-30 * rate:.2f}", "12": f"{-31 * rate:.2f}"}
 
 
+def test_dollars_that_add_up_to_a_cent_are_deferred_at_the_rate_of_their_invoice(site):
+    site.issue(QUARTER[1], (-9199, QUARTER[1], f"{YEAR}-11-01"), QUARTER, currency="usd")
+    assert site.settle() == {}
+    assert site.read_months("deferred")["12"] == f"{-31 * site.erp.rate_of_dollar:.2f}"
+
+
 def test_a_write_off_ends_the_revenue_and_a_recovery_resumes_it(site):
     end = (TODAY.replace(day=1) + timedelta(days=95)).replace(day=1)
     invoice = site.issue(f"{YEAR}-12-01", ((end - date(YEAR, 12, 1)).days * 100, f"{YEAR}-12-01", str(end)))

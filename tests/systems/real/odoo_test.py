@@ -781,7 +781,7 @@ def test_a_new_account_of_a_product_is_read_again_and_leaves_older_invoices_righ
 def test_a_whole_credit_gives_each_account_back_what_it_has(books, fee):
     sku = make_reference()
     books.erp.add_products([{"sku": sku, "name": "Old plan", "stock": None, "tax_rate": 19}])
-    account = {"property_account_income_id": find_id(books, "account.account", code="8404")}
+    account = {"property_account_income_id": find_id(books, "account.account", code="8200")}
     books.erp.call("product.product", "write", [find_id(books, "product.product", default_code=sku)], account)
     rows = [("MUG", 1, "100.00", "19.00", 19), (sku, 1, "-50.00", "-9.50", 19)]
     invoice = books.invoice(make_order(*rows, (None, 1, fee, f"{Decimal(fee) * Decimal('0.19'):.2f}", 19)))
@@ -789,7 +789,7 @@ def test_a_whole_credit_gives_each_account_back_what_it_has(books, fee):
     goods = [{"sku": "MUG", "quantity": 1, "net": money("100.00")}]
     note = books.post("credit_invoice", invoice_id=invoice["id"], reason="Void", goods=goods, **amounts)
     posted = books.read_items(invoice["id"])
-    assert posted["8404"] == 50 and books.read_items(note["id"]) == {code: -amount for code, amount in posted.items()}
+    assert posted["8200"] == 50 and books.read_items(note["id"]) == {code: -amount for code, amount in posted.items()}
 
 
 def make_address(street):

@@ -405,6 +405,7 @@ def test_a_late_invoice_in_dollars_is_not_converted_at_a_later_rate_unasked(site
 
 def test_a_credit_in_dollars_at_another_rate_leaves_nothing_in_later_months(site):
     billing, names = site.billing, {"Line": False, "Amount": True}
+    site.erp.do("add_rate", "USD", day("11-03"), "2")
     invoices = [billing.issue(billing.add_customer(name), day("11-03"), (6200, day("12-01"), day("02-01", 1))) for name in names]
     for invoice in invoices:
         invoice["currency"] = "usd"

@@ -27,7 +27,7 @@ operations:
           domain: >-
             [['move_type', '=', odoo_move_type(input.kind)], ['state', '=', 'posted'],
              input.is_prefix ? ['invoice_origin', '=like', input.reference + '%'] : ['invoice_origin', '=', input.reference]]
-          fields: "['name', 'invoice_origin', 'date', 'amount_total', 'amount_total_signed']"
+          fields: "['name', 'invoice_origin', 'date']"
           order: "'date, id'"
         result: result.rows
       lines:
@@ -36,7 +36,7 @@ operations:
         with:
           model: "'account.move.line'"
           domain: "[['move_id', 'in', steps.found.map(row, row.id)], ['display_type', '=', 'product']]"
-          fields: "['move_id', 'product_id', 'account_id', 'price_subtotal', 'currency_id']"
+          fields: "['move_id', 'product_id', 'account_id', 'price_subtotal', 'currency_id', 'balance', 'amount_currency']"
         result: result.rows
       skus:
         when: size(steps.found) > 0
@@ -49,7 +49,10 @@ operations:
           number: item.name
           reference: item.invoice_origin
           day: item.date
-          rate: "item.amount_total == 0 ? 1 : round(abs(item.amount_total_signed / item.amount_total), 14)"
+          # The total of a change between plans can be too small to show the rate.
+          rate: >-
+            cel.bind(own, steps.lines.filter(row, row.move_id[0] == item.id && row.amount_currency != 0),
+            size(own) == 0 ? 1 : round(sum(own.map(row, abs(row.balance))) / sum(own.map(row, abs(row.amount_currency))), 14))
           lines: >-
             steps.lines.map(row, row.move_id[0] == item.id, {'sku': default(steps.skus[string(odoo_id(row.product_id))], null),
             'net': odoo_money(row.price_subtotal, row.currency_id[1]), 'account': string(row.account_id[0])})

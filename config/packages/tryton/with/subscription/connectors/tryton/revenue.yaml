@@ -59,7 +59,8 @@ operations:
           journal: item.line.journal
           from: item.left.from
           until: item.line.until
-          share: "item.left.part * round(tryton_booked_rate(steps.invoices.rows[0]) / item.line.rate, 12)"
+          share: item.left.part
+          amount?: "cel.bind(rate, tryton_booked_rate(steps.invoices.rows[0]), rate == item.line.rate ? null : round(item.line.net.amount * rate, 6))"
       shares: {result: "input.lines.filter(line, has(line.share_of))"}
       wholes: {result: "index_by(steps.shares.map(line, merge(line, {'id': line.share_of.id})), 'id').transformList(id, same, merge(same[0].share_of, {'lines': same}))"}
       shared:
@@ -114,7 +115,7 @@ operations:
             else: "'Tryton has no periods up to ' + steps.until + ' yet: create their fiscal year, and try again'"
     result: {missing: steps.plan.missing}
 
-  # Tryton's form fills in the line's amount in the company's currency.
+  # Without an `amount`, Tryton's form fills in that of the line, in the company's currency.
   defer_line:
     steps:
       found: {call: find, with: {model: "'account.invoice.deferred'", domain: "[['invoice_line', '=', input.id]]", fields: "'state'"}}
@@ -140,7 +141,7 @@ operations:
         with:
           model: "'account.invoice.deferred'"
           id: steps.id
-          values: {amount: "tryton_decimal(round(tryton_number(steps.whole.amount) * round(input.share, 12), steps.currency.currency.digits))"}
+          values: {amount: "tryton_decimal(round(default(input.amount, tryton_number(steps.whole.amount)) * round(input.share, 12), steps.currency.currency.digits))"}
       run: {unless: "!steps.is_draft", call: press, with: {model: "'account.invoice.deferred'", id: steps.id, button: "'run'"}}
       # Tryton 8.2 adds what rounding leaves to the last month with the wrong sign (`create_moves`), so 1,200.00 would earn 1,200.02.
       reference: {result: "'Rounding of deferral ' + string(steps.id)"}
