@@ -14,8 +14,8 @@ use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
 
-use self::documents::{PostedDocument, ServiceLine, WantedDocument};
-use self::spread::{AccountDebits, DaySpan, RevenueShare, multiply, spread_shares};
+use self::documents::{RevenueDocument, ServiceLine, WantedDocument};
+use self::spread::{AccountDebits, RevenueShare, ServiceDays, multiply, spread_shares};
 use crate::bookkeeper::check_edition;
 use crate::month::BookMonth;
 use crate::record::PageRecord;
@@ -40,8 +40,8 @@ pub fn plan_deferral(
     let [wanted, posted, books] =
         [wanted, posted, books].map(|value| PageRecord { value, system: 0, zone: &zone });
     let books = DeferralBooks::read(&books)?;
-    let invoice = PostedDocument::read(&posted.open("invoice")).map_err(|why| format!("invoice: {why}"))?;
-    let others = posted.read_all("others", PostedDocument::read)?;
+    let invoice = RevenueDocument::read(&posted.open("invoice")).map_err(|why| format!("invoice: {why}"))?;
+    let others = posted.read_all("others", RevenueDocument::read)?;
     let (mut entries, mut missing) = (Vec::new(), 0);
     for document in wanted.read_all("documents", WantedDocument::read)? {
         let Some(posted) = document.find_among(&invoice, &others) else {
@@ -92,7 +92,7 @@ struct DeferralBooks {
     /// Zero, in the currency of the books.
     zero: MoneyAmount,
     /// The ERP's own periods, in their order. Without them, periods are calendar months.
-    periods: Option<Vec<DaySpan>>,
+    periods: Option<Vec<ServiceDays>>,
 }
 
 impl DeferralBooks {
@@ -101,20 +101,23 @@ impl DeferralBooks {
         Ok(Self {
             account: record.read_text("account"),
             zero: zero.map_err(|error| format!("`currency`: {error}"))?,
-            periods: record.get("periods").map(|_| record.read_all("periods", DaySpan::read)).transpose()?,
+            periods: record
+                .get("periods")
+                .map(|_| record.read_all("periods", ServiceDays::read))
+                .transpose()?,
         })
     }
 
     /// Returns the periods that have some of these days. The first begins with them.
-    fn list_periods(&self, days: DaySpan) -> Vec<DaySpan> {
+    fn list_periods(&self, days: ServiceDays) -> Vec<ServiceDays> {
         let list_months = || {
             let first = BookMonth::of(days.from);
             let months = (0..=12 * (days.until.year() - days.from.year() + 1)).map(|count| first.plus(count));
-            months.map(|month| DaySpan { from: month.first(), until: month.last() }).collect()
+            months.map(|month| ServiceDays { from: month.first(), until: month.last() }).collect()
         };
-        let all: Vec<DaySpan> = self.periods.clone().unwrap_or_else(list_months);
+        let all: Vec<ServiceDays> = self.periods.clone().unwrap_or_else(list_months);
         let touched = all.into_iter().filter(|period| period.count_common_days(days) > 0);
-        touched.map(|period| DaySpan { from: period.from.max(days.from), ..period }).collect()
+        touched.map(|period| ServiceDays { from: period.from.max(days.from), ..period }).collect()
     }
 
     /// Returns a document's entries in the currency of the books. They have the `rate` of the invoice, so that a credit takes off later
@@ -124,7 +127,7 @@ impl DeferralBooks {
         &self,
         name: &str,
         shares: &[RevenueShare<'_>],
-        posted: &PostedDocument,
+        posted: &RevenueDocument,
         rate: Decimal,
     ) -> Result<Vec<Value>, String> {
         let Some(last) = shares.iter().max_by_key(|share| share.days.until) else { return Ok(Vec::new()) };
@@ -134,7 +137,7 @@ impl DeferralBooks {
                 "has a service until {until}, and at most {SERVICE_YEARS_MAX} years are deferred"
             ));
         }
-        let periods = self.list_periods(DaySpan { from: posted.day, until });
+        let periods = self.list_periods(ServiceDays { from: posted.day, until });
         let convert = |share| self.convert(share, rate);
         let converted = shares.iter().map(convert).collect::<Result<Vec<_>, _>>()?;
         let foreign = if last.amount.currency() == self.zero.currency() {

@@ -7,14 +7,14 @@ use rust_decimal::{Decimal, RoundingStrategy};
 use syncline_model::money::MoneyAmount;
 use syncline_model::value::SmolStr;
 
-use super::spread::{DaySpan, RevenueShare, multiply};
+use super::spread::{RevenueShare, ServiceDays, multiply};
 use crate::month::BookMonth;
 use crate::record::PageRecord;
 
 pub(super) struct ServiceLine {
     sku: SmolStr,
     net: MoneyAmount,
-    days: DaySpan,
+    days: ServiceDays,
     /// The part of `net` that these days earn.
     share: Decimal,
 }
@@ -28,16 +28,16 @@ impl ServiceLine {
         Ok(Self {
             sku: record.read_text("sku"),
             net: record.read_money("net")?,
-            days: DaySpan::read(record)?,
+            days: ServiceDays::read(record)?,
             share,
         })
     }
 
     /// Returns the days that are still to be earned on the `day` of its booking, and their part of `net`. If its period was closed, a
     /// document is booked on a later day, and the days before are earned with it.
-    pub(super) fn find_deferred_part(&self, day: Date) -> Option<(DaySpan, Decimal)> {
+    pub(super) fn find_deferred_part(&self, day: Date) -> Option<(ServiceDays, Decimal)> {
         (BookMonth::of(self.days.until) > BookMonth::of(day)).then(|| {
-            let left = DaySpan { from: self.days.from.max(day), ..self.days };
+            let left = ServiceDays { from: self.days.from.max(day), ..self.days };
             let part = self.days.find_part(self.share, left);
             (left, part.round_dp_with_strategy(14, RoundingStrategy::MidpointAwayFromZero))
         })
@@ -69,9 +69,9 @@ impl WantedDocument {
     /// Without a reference, it is the first credit note with its amount that is not booked before its day.
     pub(super) fn find_among<'p>(
         &self,
-        invoice: &'p PostedDocument,
-        others: &'p [PostedDocument],
-    ) -> Option<&'p PostedDocument> {
+        invoice: &'p RevenueDocument,
+        others: &'p [RevenueDocument],
+    ) -> Option<&'p RevenueDocument> {
         match &self.reference {
             Some(reference) => [invoice].into_iter().chain(others).find(|one| one.reference == *reference),
             None => others.iter().find(|one| {
@@ -84,8 +84,8 @@ impl WantedDocument {
     /// Returns what later months earn, in the document's currency. An error continues a sentence that begins with the document's number.
     pub(super) fn list_shares<'p>(
         &self,
-        posted: &'p PostedDocument,
-        invoice: &'p PostedDocument,
+        posted: &'p RevenueDocument,
+        invoice: &'p RevenueDocument,
     ) -> Result<Vec<RevenueShare<'p>>, String> {
         let mut shares = Vec::new();
         for line in &self.lines {
@@ -107,27 +107,27 @@ impl WantedDocument {
     }
 }
 
-struct PostedLine {
+struct RevenueLine {
     sku: SmolStr,
     /// As the document shows it, so it is positive in a credit note too.
     net: MoneyAmount,
     account: SmolStr,
 }
 
-pub(super) struct PostedDocument {
+pub(super) struct RevenueDocument {
     pub(super) number: SmolStr,
     reference: SmolStr,
     pub(super) day: Date,
     /// Turns its amounts into the currency of the books.
     pub(super) rate: Decimal,
-    lines: Vec<PostedLine>,
+    lines: Vec<RevenueLine>,
 }
 
-impl PostedDocument {
+impl RevenueDocument {
     pub(super) fn read(record: &PageRecord<'_>) -> Result<Self, String> {
         let read_line = |line: &PageRecord<'_>| {
             let net = line.read_money("net")?;
-            Ok(PostedLine { sku: line.read_text("sku"), net, account: line.read_text("account") })
+            Ok(RevenueLine { sku: line.read_text("sku"), net, account: line.read_text("account") })
         };
         Ok(Self {
             number: record.read_text("number"),
@@ -139,7 +139,7 @@ impl PostedDocument {
     }
 
     /// Returns the account of the lines that pass the first test that any passes, or else of all lines. `None` if they have several.
-    fn find_account(&self, tests: &[&dyn Fn(&PostedLine) -> bool]) -> Option<&str> {
+    fn find_account(&self, tests: &[&dyn Fn(&RevenueLine) -> bool]) -> Option<&str> {
         let test = tests.iter().find(|test| self.lines.iter().any(test));
         let fitting = self.lines.iter().filter(|line| test.is_none_or(|test| test(line)));
         let accounts: BTreeSet<&str> = fitting.map(|line| line.account.as_str()).collect();

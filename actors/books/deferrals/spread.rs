@@ -11,12 +11,12 @@ use crate::record::{AMOUNT_MAX, PageRecord};
 
 /// One day or more. Both ends count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct DaySpan {
+pub(super) struct ServiceDays {
     pub(super) from: Date,
     pub(super) until: Date,
 }
 
-impl DaySpan {
+impl ServiceDays {
     pub(super) fn read(record: &PageRecord<'_>) -> Result<Self, String> {
         let (from, until) = (record.read_day("from")?, record.read_day("until")?);
         if until < from {
@@ -40,7 +40,7 @@ impl DaySpan {
 /// so a write-off leaves nothing on either in later months.
 pub(super) struct RevenueShare<'d> {
     pub(super) amount: MoneyAmount,
-    pub(super) days: DaySpan,
+    pub(super) days: ServiceDays,
     pub(super) booked: &'d str,
     pub(super) earned: &'d str,
 }
@@ -64,11 +64,14 @@ impl<'d> AccountDebits<'d> {
 }
 
 /// Returns the debits of each period. The first takes all shares off their accounts, and a share's last period earns what rounding leaves.
-pub(super) fn spread_shares<'d>(shares: &[RevenueShare<'d>], periods: &[DaySpan]) -> Vec<AccountDebits<'d>> {
+pub(super) fn spread_shares<'d>(
+    shares: &[RevenueShare<'d>],
+    periods: &[ServiceDays],
+) -> Vec<AccountDebits<'d>> {
     let mut debits: Vec<_> = periods.iter().map(|_| AccountDebits::default()).collect();
     let Some(first) = debits.first_mut() else { return debits };
     // Equal services are spread as one, so they are rounded once.
-    let mut services: BTreeMap<(DaySpan, &str), MoneyAmount> = BTreeMap::new();
+    let mut services: BTreeMap<(ServiceDays, &str), MoneyAmount> = BTreeMap::new();
     for share in shares {
         first.add(share.booked, share.amount.amount);
         let sum = services.entry((share.days, share.earned));

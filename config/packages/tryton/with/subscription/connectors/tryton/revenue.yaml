@@ -39,9 +39,10 @@ operations:
             [['OR', ['origin_invoices', 'in', steps.invoices.rows.map(row, row.id)]] + input.lines.map(line, default(line.share_of.reference, '') != '',
              tryton_invoice_domain(line.share_of.reference)), ['state', 'in', ['posted', 'paid']]]
           fields: steps.fields
+      rows: {result: "steps.invoices.rows + default(steps.notes.rows, [])"}
       posted:
         result: >-
-          index_by(flatten((steps.invoices.rows + default(steps.notes.rows, [])).map(row, row.line_lines.map(line,
+          index_by(flatten(steps.rows.map(row, row.line_lines.map(line,
           {'id': line.id, 'journal': row.journal, 'rate': tryton_booked_rate(row), 'booked_on': tryton_to_date(row.move.date),
           'key': default(line.product.code, '') + ' ' + string(round(tryton_number(line.amount) * 1000, 0))}))), 'key')
       keys: {result: "steps.lines.map(line, line.sku + ' ' + string(round(line.net.amount * 1000, 0)))"}
