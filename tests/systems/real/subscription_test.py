@@ -403,7 +403,20 @@ def test_a_late_invoice_in_dollars_is_not_converted_at_a_later_rate_unasked(site
     assert "convert it at the other rate of that day" in site.list_questions()[f"order/billing-{invoice['number']}"]
 
 
-def test_a_credit_in_dollars_at_another_rate_leaves_nothing_in_later_months(site):
+@pytest.fixture
+def own_site(tmp_path_factory):
+    """Has a Tryton of its own. The shared one has later invoices, so it refuses a document from before a change of rates."""
+    with (
+        start_tryton(tmp_path_factory.mktemp("own_books")) as erp,
+        open_site(tmp_path_factory.mktemp("own"), erp) as site,
+        site.node,
+    ):
+        site.wait_until_idle()
+        yield site
+
+
+def test_a_credit_in_dollars_at_another_rate_leaves_nothing_in_later_months(own_site):
+    site = own_site
     billing, names = site.billing, {"Line": False, "Amount": True}
     site.erp.do("add_rate", "USD", day("11-03"), "2")
     invoices = [billing.issue(billing.add_customer(name), day("11-03"), (6200, day("12-01"), day("02-01", 1))) for name in names]
