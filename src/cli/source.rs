@@ -95,17 +95,14 @@ impl SourceCommand {
             Self::Resume { name, to } => (name, "poll.resume", serde_json::json!({}), to),
         };
         let client = Client::new(&to)?;
-        let known: Page<api::SourceDetails> = client.get(&["v1", "sources"], &[]).await?;
-        check_polled(&known.items, &name)?;
-        let is_queue =
-            |source: &api::SourceDetails| source.poll.as_ref().is_some_and(|poll| poll.broker.is_some());
-        if command == "poll.now" && known.items.iter().any(|source| source.name == name && is_queue(source)) {
+        let poll = read_poll(&client, &name).await?;
+        if command == "poll.now" && poll.broker.is_some() {
             let why = format!("source `{name}` reads a queue: its messages arrive by themselves");
             return Err(
                 CliError::input(why).fix("to get one again, publish it again, or rewind a topic or stream")
             );
         }
-        let outcome = send_in_turn(&client, &name, command, &data).await?;
+        let outcome = send_in_turn(&client, &name, poll.status, command, &data).await?;
         out.print_value(&outcome, |outcome| show::render_outcome(outcome, out))
     }
 }
@@ -113,6 +110,7 @@ impl SourceCommand {
 async fn send_in_turn(
     client: &Client,
     name: &str,
+    mut status: String,
     command: &str,
     data: &serde_json::Value,
 ) -> Result<api::MessageOutcome, CliError> {
@@ -120,16 +118,15 @@ async fn send_in_turn(
     let begins_poll = matches!(command, "poll.now" | "poll.rewind");
     let mut was_rejected = false;
     loop {
-        while begins_poll && looks.next().is_some() && read_status(client, name).await? == "asking" {
+        while begins_poll && status == "asking" && looks.next().is_some() {
             tokio::time::sleep(LOOK).await;
+            status = read_poll(client, name).await?.status;
         }
         match client.send_command(&entity, command, data).await {
             Err(CliError::Failed(why)) if why.problem.as_deref() == Some("rejected") => {
                 // The schedule may have begun a poll between the look and the command.
-                if was_rejected
-                    || !begins_poll
-                    || !matches!(&*read_status(client, name).await?, "asking" | "idle")
-                {
+                status = read_poll(client, name).await?.status;
+                if was_rejected || !begins_poll || !matches!(&*status, "asking" | "idle") {
                     return Err(CliError::Failed(why).fix(
                         "`syncline source list` shows what it is doing. Wait until a poll under way has ended, or resume a paused source",
                     ));
@@ -141,23 +138,15 @@ async fn send_in_turn(
     }
 }
 
-async fn read_status(client: &Client, name: &str) -> Result<String, CliError> {
+async fn read_poll(client: &Client, name: &str) -> Result<api::PollState, CliError> {
     let known: Page<api::SourceDetails> = client.get(&["v1", "sources"], &[]).await?;
-    let source = known.items.into_iter().find(|source| source.name == name);
-    Ok(source.and_then(|source| source.poll).map_or_default(|poll| poll.status))
-}
-
-fn check_polled(known: &[api::SourceDetails], name: &str) -> Result<(), CliError> {
-    match known.iter().find(|source| source.name == name) {
-        Some(source) if source.poll.is_some() => Ok(()),
-        Some(_) => Err(CliError::input(format!(
-            "source `{name}` is not polled: its file has neither `poll` nor `consume`"
-        ))),
-        None => {
-            let polled: Vec<&str> =
-                known.iter().filter(|source| source.poll.is_some()).map(|source| &*source.name).collect();
-            let polled = if polled.is_empty() { "none".to_owned() } else { polled.join(", ") };
-            Err(CliError::input(format!("there is no source `{name}`; these are polled: {polled}")))
-        }
-    }
+    let polled = known.items.iter().filter(|source| source.poll.is_some()).map(|source| &*source.name);
+    let polled = polled.collect::<Vec<_>>().join(", ");
+    let Some(source) = known.items.into_iter().find(|source| source.name == name) else {
+        let polled = if polled.is_empty() { "none" } else { &polled };
+        return Err(CliError::input(format!("there is no source `{name}`; these are polled: {polled}")));
+    };
+    source.poll.ok_or_else(|| {
+        CliError::input(format!("source `{name}` is not polled: its file has neither `poll` nor `consume`"))
+    })
 }

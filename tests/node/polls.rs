@@ -265,6 +265,29 @@ async fn a_pause_takes_effect_when_the_call_in_flight_has_ended() {
     assert!(node.stop().await);
 }
 
+/// Returns an address that leads to the node, and all that was sent to it.
+async fn watch_requests(node: String) -> (String, tokio::sync::watch::Receiver<String>) {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    let (sent, requests) = tokio::sync::watch::channel(String::new());
+    tokio::spawn(async move {
+        loop {
+            let (mut asked, mut answer) = listener.accept().await.unwrap().0.into_split();
+            let (mut answered, mut ask) = tokio::net::TcpStream::connect(&node).await.unwrap().into_split();
+            tokio::spawn(async move { tokio::io::copy(&mut answered, &mut answer).await });
+            let (sent, mut buffer) = (sent.clone(), [0; 4096]);
+            tokio::spawn(async move {
+                while let Ok(count @ 1..) = asked.read(&mut buffer).await {
+                    sent.send_modify(|sent| sent.push_str(&String::from_utf8_lossy(&buffer[..count])));
+                    ask.write_all(&buffer[..count]).await.unwrap();
+                }
+            });
+        }
+    });
+    (url, requests)
+}
+
 #[tokio::test]
 async fn the_command_to_poll_waits_for_a_poll_that_is_under_way() {
     let directory = tempfile::tempdir().unwrap();
@@ -273,10 +296,11 @@ async fn the_command_to_poll_waits_for_a_poll_that_is_under_way() {
     let files = files("1h", "{latency: minutes, failure_tolerance: 1h}");
     let node = build_node(directory.path(), &files).wire(scans.clone()).start().await;
     until("the first poll", async || poll(&node).await.filter(|(status, _)| status == "asking")).await;
-    let url = format!("http://{}", node.address());
+    let (url, mut requests) = watch_requests(node.address().to_string()).await;
     let run = |verb| syncline(["source", verb, "scans", "--node", &url]).into_async().output();
     let recover = async {
-        tokio::time::sleep(Duration::from_secs(2)).await;
+        // The second request shows that the command has seen the poll.
+        requests.wait_for(|sent| sent.matches("GET /v1/sources").count() > 1).await.unwrap();
         scans.down.store(false, Ordering::SeqCst);
     };
     let (ran, ()) = tokio::join!(run("poll"), recover);

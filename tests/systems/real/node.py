@@ -36,12 +36,7 @@ class Node(base.Node):
         return self.run(*arguments, "--node", self.url, "--token", f"file:{self.token_file}")
 
     def poll(self, source: str) -> None:
-        """Starts a poll, unless the schedule has just done so."""
-        try:
-            self.tell("source", "poll", source)
-        except Failure as failure:
-            if "out of turn" not in str(failure):
-                raise
+        self.tell("source", "poll", source)
 
     def edit(self, name: str, pattern: str, replacement: str) -> None:
         """Changes a file of the integration, in which the pattern must occur."""
