@@ -91,20 +91,27 @@ functions:
       - {rows: [{name: clearing, value: A}, {name: clearing_paypal_USD, value: B}], base: clearing, account: B, is: [paypal]}
       - {rows: [{name: clearing, value: A}, {name: clearing_paypal, value: A}], base: clearing, account: A, is: []}
 
-  # An `entry` that credits this amount to the account for deferred revenue. Its references may have the texts of `plan_deferral`: its own
-  # with its sale and its document, and for a foreign document the amount in both currencies. Billing states that document's currency.
+  # The sale and the document that the reference of an entry of `plan_deferral` names. Other entries have none.
+  list_deferral_sources:
+    takes: {entry: map}
+    returns: [text]
+    is: >-
+      flatten(default(entry.references, []).map(text, text.matches(r'^Deferral for \S+: '),
+      regex.replace(text, r'^Deferral for | until [-0-9]{10}$', '').split(': ')))
+
+  # An `entry` that credits this amount to the account for deferred revenue. For a foreign document, `plan_deferral` has written the amount
+  # in both currencies among its references. Billing states that document's currency.
   to_ledger_deferral:
     takes: {entry: map, credit: money}
     returns: ledger_deferral
     let:
-      own: "entry.references.map(text, text.matches(r'^Deferral for \\S+: '), regex.replace(text, r'^Deferral for | until [-0-9]{10}$', '').split(': '))"
       pairs: "entry.references.map(text, text.matches('^[0-9.]+ [A-Z]{3} = [0-9.]*[1-9][0-9.]* [A-Z]{3}$'), text.split(' '))"
     is:
       id: entry.id
       number: entry.number
       link?: entry.link
       day: entry.day
-      references: "distinct(flatten(own) + entry.references)"
+      references: "distinct(list_deferral_sources(entry) + entry.references)"
       amount: "size(pairs) == 0 ? credit : round(price(round(credit.amount * dec(pairs[0][0]) / dec(pairs[0][3]), 6), pairs[0][1]))"
     examples:
       - entry: {id: "1", number: M-1, day: 2027-02-01, references: ["Deferral for billing-7: CN-1 until 2027-02-28", 10.00 USD = 8.00 EUR]}
@@ -122,7 +129,7 @@ functions:
     # After a change between plans of one price, an entry of ours has only revenue accounts.
     is: >-
       entries.filter(entry, !(entry.kind == 'other' && entry.lines.all(line, line.account in ['revenue', 'other'])
-      && (entry.id in known || default(entry.references, []).exists(text, text.matches(r'^Deferral for \S+: ')))))
+      && (entry.id in known || size(list_deferral_sources(entry)) > 0)))
     examples:
       - entries:
           - {id: "1", kind: other, references: ["Deferral for billing-7: 7"], lines: [{account: revenue}, {account: revenue}]}

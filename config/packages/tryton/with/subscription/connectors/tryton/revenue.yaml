@@ -67,7 +67,7 @@ operations:
       shared:
         when: "size(steps.wholes) > 0 && size(steps.invoices.rows) > 0"
         call: defer_shares
-        with: {documents: steps.wholes, invoice: "steps.invoices.rows[0]", posted: "steps.notes.rows + steps.invoices.rows"}
+        with: {documents: steps.wholes, invoice: "steps.invoices.rows[0]", posted: steps.rows}
     result: {missing: "size(steps.lines) - size(steps.known) + default(steps.shared.missing, size(steps.wholes))"}
 
   # Tryton defers only a line that has a service as its product. So this posts our own moves for the `documents`, which name only an amount.
