@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use jiff::civil::Date;
-use jiff::tz::TimeZone;
 use rust_decimal::Decimal;
 use syncline_model::value::Value;
 
@@ -36,7 +35,7 @@ pub fn age_receivables<'i>(
 ) -> Result<AgedDebts, String> {
     let today: Date = today.parse().map_err(|_why| format!("`{today}` is no day"))?;
     let read = |value| {
-        let one = PageRecord { value, system: 0, zone: &TimeZone::UTC };
+        let one = PageRecord::new(value);
         let texts = ["customer_id", "customer", "number"].map(|name| one.read_text(name).to_string());
         Ok((one.read_day("due")?, one.read_money("open")?, texts))
     };

@@ -4,13 +4,13 @@
 //! explains the members. A refusal is a sentence for a person. An error means that a connector or a step is written wrongly.
 
 mod booking;
+mod credit;
 mod customer;
 mod judge;
 mod spelling;
 #[cfg(test)]
 mod tests;
 
-use jiff::tz::TimeZone;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::record::PageRecord;
@@ -27,9 +27,7 @@ pub fn choose_customer(
     found: &Value,
 ) -> Result<Value, String> {
     check_edition(edition)?;
-    let zone = TimeZone::UTC;
-    let [ledger, buyer, found] =
-        [ledger, buyer, found].map(|value| PageRecord { value, system: 0, zone: &zone });
+    let [ledger, buyer, found] = [ledger, buyer, found].map(PageRecord::new);
     customer::choose(&LedgerProfile::read(&ledger), &buyer, &found)
 }
 
@@ -47,14 +45,25 @@ pub fn judge_booking(
     answer: &Value,
 ) -> Result<Value, String> {
     check_edition(edition)?;
-    let zone = TimeZone::UTC;
-    let [ledger, wanted, answer] =
-        [ledger, wanted, answer].map(|value| PageRecord { value, system: 0, zone: &zone });
+    let [ledger, wanted, answer] = [ledger, wanted, answer].map(PageRecord::new);
     let judge = judge::BookingJudge {
         ledger: LedgerProfile::read(&ledger),
         wanted: booking::WantedBooking::read(&wanted)?,
     };
     judge.judge_stage(stage, &answer)
+}
+
+/// Shares a credit note's `part: {net, shipping?, goods}` among the revenue accounts of its `invoice: {accounts, charges?}`. Each of these
+/// lists has `{account, net}`. Returns the `nets` of the goods, which may be lowered or none, the `rest` as such a list, and `is_reversal`,
+/// which is true if goods are credited with all of an invoice that has a negative line.
+///
+/// # Errors
+/// If the edition is unknown, or a value does not have its type.
+#[doc(hidden)]
+pub fn split_credit(edition: &Value, part: &Value, invoice: &Value) -> Result<Value, String> {
+    check_edition(edition)?;
+    let part = credit::CreditPart::read(&PageRecord::new(part), &PageRecord::new(invoice))?;
+    part.split().map_err(|error| error.to_string())
 }
 
 /// A change that books differently becomes a new edition, so that a pinned package keeps its rules.

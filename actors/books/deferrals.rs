@@ -9,7 +9,6 @@ mod spread;
 mod tests;
 
 use jiff::civil::Date;
-use jiff::tz::TimeZone;
 use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
@@ -36,9 +35,7 @@ pub fn plan_deferral(
     books: &Value,
 ) -> Result<Value, String> {
     check_edition(edition)?;
-    let zone = TimeZone::UTC;
-    let [wanted, posted, books] =
-        [wanted, posted, books].map(|value| PageRecord { value, system: 0, zone: &zone });
+    let [wanted, posted, books] = [wanted, posted, books].map(PageRecord::new);
     let books = DeferralBooks::read(&books)?;
     let invoice = RevenueDocument::read(&posted.open("invoice")).map_err(|why| format!("invoice: {why}"))?;
     let others = posted.read_all("others", RevenueDocument::read)?;
@@ -75,7 +72,7 @@ fn to_plan(entries: Vec<Value>, missing: i64, refusal: &str) -> Value {
 #[doc(hidden)]
 pub fn find_deferred_part(edition: &Value, line: &Value, day: &str) -> Result<Value, String> {
     check_edition(edition)?;
-    let line = ServiceLine::read(&PageRecord { value: line, system: 0, zone: &TimeZone::UTC })?;
+    let line = ServiceLine::read(&PageRecord::new(line))?;
     let day = day.parse().map_err(|_why| "`day` must be a day, such as 2027-01-31")?;
     Ok(line.find_deferred_part(day).map_or(Value::Null, |(days, part)| {
         Value::map([("from", to_day(days.from)), ("part", Value::Decimal(part))])

@@ -29,7 +29,7 @@ mod rules;
 
 pub use ageing::{AgedDebts, CustomerDebt, age_receivables};
 #[doc(hidden)]
-pub use bookkeeper::{choose_customer, judge_booking};
+pub use bookkeeper::{choose_customer, judge_booking, split_credit};
 pub use changes::LedgerChanges;
 #[doc(hidden)]
 pub use compare::resolve_link;

@@ -18,7 +18,13 @@ pub(crate) struct PageRecord<'p> {
     pub(crate) zone: &'p TimeZone,
 }
 
-impl PageRecord<'_> {
+impl<'p> PageRecord<'p> {
+    /// Opens a value that is of no system of a tie-out. Its times are in UTC.
+    pub(crate) fn new(value: &'p Value) -> Self {
+        static UTC: TimeZone = TimeZone::UTC;
+        Self { value, system: 0, zone: &UTC }
+    }
+
     pub(crate) fn get(&self, name: &str) -> Option<&Value> {
         self.value.get(name).filter(|value| !value.is_null())
     }

@@ -45,7 +45,7 @@ pub(super) struct RevenueShare<'d> {
     pub(super) earned: &'d str,
 }
 
-/// What one period debits to each account, apart from that for deferred revenue.
+/// The debits of one period, for each account but that of deferred revenue.
 #[derive(Default)]
 pub(super) struct AccountDebits<'d>(BTreeMap<&'d str, Decimal>);
 

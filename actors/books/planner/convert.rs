@@ -1,7 +1,6 @@
 //! Reads the planner's types from values, and writes them as values.
 
 use jiff::civil::Date;
-use jiff::tz::TimeZone;
 use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
@@ -52,12 +51,6 @@ const TOPICS: [(&str, QuestionTopic); 5] = [
     ("documents", QuestionTopic::Documents),
     ("go_live", QuestionTopic::GoLive),
 ];
-
-static UTC: TimeZone = TimeZone::UTC;
-
-fn to_record(value: &Value) -> PageRecord<'_> {
-    PageRecord { value, system: 0, zone: &UTC }
-}
 
 fn to_word<T: PartialEq>(words: &[(&'static str, T)], meaning: &T) -> &'static str {
     words.iter().find(|(_, one)| one == meaning).map_or("", |(word, _)| word)
@@ -126,7 +119,7 @@ impl SaleFacts {
         report: &Value,
         find_day: impl Fn(Date, Option<&str>) -> Result<Date, String>,
     ) -> Result<Self, String> {
-        let (stated, report) = (to_record(order), to_record(report));
+        let (stated, report) = (PageRecord::new(order), PageRecord::new(report));
         let (total, placed) = (stated.read_money("total")?, stated.read_day("date")?);
         let read_day =
             |one: &PageRecord<'_>| find_day(one.read_day("date")?, one.get("at").and_then(Value::as_text));
@@ -136,7 +129,7 @@ impl SaleFacts {
         };
         let lines = read_placed(&stated, 0)?;
         let read_first = |order: &Value| {
-            let first = to_record(order);
+            let first = PageRecord::new(order);
             let lines = read_placed(&first, lines.len())?;
             Ok::<_, String>(FirstOrder { day: read_day(&first)?, order: order.clone(), lines })
         };
@@ -173,7 +166,7 @@ impl SaleFacts {
 
 pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
     let sale = SaleFacts::read(facts.get("order").unwrap_or(&Value::Null), facts, |day, _| Ok(day))?;
-    let facts = to_record(facts);
+    let facts = PageRecord::new(facts);
     let (changed, find_day) =
         (facts.read_day("changed_on")?, |name| facts.read_optional(name, PageRecord::read_day));
     Ok(SaleFacts {
@@ -195,7 +188,7 @@ impl SalePosting {
     /// # Errors
     /// The member that cannot be read.
     pub fn read(posting: &Value) -> Result<Self, String> {
-        let one = to_record(posting);
+        let one = PageRecord::new(posting);
         let amount = one.read_money("amount")?;
         Ok(Self {
             kind: one.read_word("kind", &KINDS)?,
@@ -239,7 +232,7 @@ impl PostingKind {
 
 pub(super) fn read_books(books: &Value) -> Result<SaleBooks, String> {
     let books = Value::map([("postings", books.clone())]);
-    to_record(&books).read_all("postings", |one| SalePosting::read(one.value)).map(SaleBooks)
+    PageRecord::new(&books).read_all("postings", |one| SalePosting::read(one.value)).map(SaleBooks)
 }
 
 impl FoundDocument {
@@ -248,7 +241,7 @@ impl FoundDocument {
     /// # Errors
     /// The member that cannot be read.
     pub fn read(document: &Value) -> Result<Self, String> {
-        let one = to_record(document);
+        let one = PageRecord::new(document);
         Ok(Self {
             is_invoice: one.read_word("kind", &[("invoice", true), ("sales_order", false)])?,
             id: one.read_text("id"),
@@ -264,7 +257,7 @@ impl FoundDocument {
 }
 
 pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
-    let erp = to_record(erp);
+    let erp = PageRecord::new(erp);
     let read_found = |one: &PageRecord<'_>| FoundDocument::read(one.value);
     Ok(ErpView {
         can_search: erp.is_set("find_documents"),

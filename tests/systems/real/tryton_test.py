@@ -622,17 +622,20 @@ def test_a_customer_who_has_moved_keeps_the_old_address_on_the_old_documents(boo
         assert read_shipments(books, sale) == [("waiting", street)]
 
 
-def test_a_whole_credit_gives_each_account_back_what_it_has(books):
+@pytest.mark.parametrize("kept", [[], [("MUG", 1, "50.00", "9.50", 19)]])
+def test_a_whole_credit_gives_each_account_back_what_it_has(books, kept):
     def read_accounts(document):
         lines = books.read("account.invoice", document["id"], "lines.account", "lines.amount")["lines."]
         return sorted((line["account"], Decimal(line["amount"])) for line in lines)
 
-    books.erp.add_products([{"sku": "OLD", "name": "Old plan", "stock": None, "tax_rate": 19}])
+    sku = make_reference()
+    books.erp.add_products([{"sku": sku, "name": "Old plan", "stock": None, "tax_rate": 19}])
     services, tax = books.find("account.account", code="4.1.2"), books.find("account.tax", name="USt 19 %")
     values = {"name": "Plans", "accounting": True, "account_revenue": services, "customer_taxes": [["add", [tax]]]}
-    template = books.read("product.product", books.find("product.product", code="OLD"), "template")["template"]
+    template = books.read("product.product", books.find("product.product", code=sku), "template")["template"]
     books.erp.call("product.template", "write", [template], {"account_category": books.add("product.category", **values)})
-    invoice = books.invoice(make_order(("MUG", 2, "100.00", "19.00", 19), ("OLD", 1, "-50.00", "-9.50", 19)))
+    rows = [("MUG", 2, "100.00", "19.00", 19), (sku, 1, "-50.00", "-9.50", 19)]
+    invoice = books.invoice(make_order(*rows, *kept))
     amounts = {"parts": invoice["parts"], "total": invoice["total"], "apply": invoice["total"]}
     goods = [{"sku": "MUG", "quantity": 2, "net": money("100.00")}]
     note = books.post(

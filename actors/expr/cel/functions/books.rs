@@ -23,6 +23,7 @@ pub(super) static FUNCTIONS: &[Function] = &[
         ValueType::Map,
         judge_booking,
     ),
+    Function::new("split_credit", &[Anything, Anything, Anything], ValueType::Map, split_credit),
     Function::new("plan_deferral", &[Anything, Anything, Anything, Anything], ValueType::Map, plan_deferral),
     Function::new("find_deferred_part", &[Anything, Anything, Text], ValueType::Any, find_deferred_part),
     Function::new("read_remittance", &[Text], ValueType::Map, read_remittance),
@@ -61,6 +62,13 @@ fn judge_booking<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
     spend(count(wanted.path("order.lines")))?;
     let judged = syncline_books::judge_booking(edition, get_text(Some(stage)), ledger, wanted, answer);
     judged.map(Val::Made).map_err(|why| args.fault(&why))
+}
+
+fn split_credit<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
+    let values = list_values(args)?;
+    let [edition, part, invoice] = &values[..] else { return Err(args.fault("it takes three arguments")) };
+    spend((count(part.get("goods")) + 1).saturating_mul(count(invoice.get("accounts"))))?;
+    syncline_books::split_credit(edition, part, invoice).map(Val::Made).map_err(|why| args.fault(&why))
 }
 
 fn plan_deferral<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {

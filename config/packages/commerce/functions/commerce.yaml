@@ -90,7 +90,7 @@ functions:
     returns: text
     is: "has(order.terms) ? 'it has the payment terms ' + order.terms + ', and this connector books only those of the customer' : ''"
 
-  # Lowers the prices of goods so that they fit into `net`, as when a part of their value was set off against an exchange.
+  # Lowers the prices of goods so that they fit into `net`. Users' connectors may call it; `split_credit` also shares out the rest.
   fit_goods:
     takes: {goods: [credited_goods], net: money}
     returns: [credited_goods]

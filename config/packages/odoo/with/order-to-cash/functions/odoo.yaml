@@ -247,28 +247,14 @@ functions:
       discount: row.discount
       manual_tax_amounts: "{string(tax): {'tax_amount_currency': amount.amount}}"
 
-  # The lines that credit a part, on the accounts that the invoice has it on.
-  odoo_credit_lines:
-    takes: {part: part, booking: odoo_booking}
-    returns: list
-    let:
-      nets: "booking.accounts.map(account, money(account.net, part.net.currency))"
-      shares: >-
-        size(nets) == 1 ? [part.net] : sum(nets) == part.net ? nets
-        : allocate(part.net, nets.map(net, sum(nets) < 0 ? math.greatest(-net.amount, 0) : math.greatest(net.amount, 0)))
-    is: >-
-      booking.accounts.transformList(i, account, {'account_id': account.id, 'price': shares[i].amount, 'quantity': 1,
-      'tax_ids': booking.taxes, 'tax': i == 0 ? part.tax : money(0, part.net.currency), 'any_rate': true})
-
-  # The lines that credit goods, on the invoice's lines that have them. `rows` are those, with their `sku` and what is `left` of them.
-  odoo_goods_lines:
+  # Puts goods on the invoice's lines that have them. `rows` are those, with their `sku` and what is `left` of them.
+  odoo_place_goods:
     takes: {goods: credited_goods, rows: list}
     returns: list
     let:
       taken: "take_quantities(rows.map(row, row.left), goods.quantity)"
       nets: "allocate(goods.net, taken)"
-      lines: "rows.transformList(i, row, {'quantity': taken[i], 'net': nets[i], 'row': row}).filter(line, line.quantity > 0)"
-    is: "flatten(lines.map(line, odoo_credit_pieces(line.quantity, line.net, line.row)))"
+    is: "rows.transformList(i, row, taken[i] > 0, {'quantity': taken[i], 'net': nets[i], 'account': row.account_id[0], 'row': row})"
 
   odoo_credit_pieces:
     takes: {quantity: number, net: money, row: map}
@@ -289,16 +275,13 @@ functions:
     let:
       sold: "index_by(rows.filter(row, row.tax_ids == booking.taxes && row.left > 0), 'sku')"
       named: "goods.filter(one, !has(part.shipping) && one.sku in sold && one.quantity <= sum(sold[one.sku].map(row, row.left)))"
-      # If all is credited, each account gets back what it has, also that of a discount.
-      is_whole: "size(booking.accounts) > 1 && sum(booking.accounts.map(one, one.net)) == part.net.amount"
-      own: "is_whole && part.net > 0 ? named : fit_goods(named, part.net)"
-      rest: "merge(part, {'net': part.net - sum(own.map(one, one.net)), 'tax': part.tax * 0})"
-      goods_lines: "flatten(own.map(one, odoo_goods_lines(one, sold[one.sku])))"
+      placed: "flatten(named.map(one, odoo_place_goods(one, sold[one.sku])))"
+      accounts: "booking.accounts.map(one, {'account': one.id, 'net': money(one.net, part.net.currency)})"
       shipping: "rows.map(row, has(part.shipping) && row.sku == odoo_setting('shipping_product'), row.account_id[0])"
-      left: >-
-        booking.accounts.map(one, size(shipping) == 0 || one.id in shipping, merge(one, {'net': round(one.net - sum(goods_lines.map(line, line.account_id == one.id, line.price * line.quantity)),
-        decimals(part.net.currency))})).filter(one, one.net != 0)
-      lines: "goods_lines + (rest.net == 0 && size(own) > 0 && !(is_whole && size(left) > 0) ? [] : odoo_credit_lines(rest, size(left) == 0 ? booking : merge(booking, {'accounts': left})))"
+      split: "split_credit(1, merge(part, {'goods': placed}), {'accounts': accounts, 'charges': accounts.filter(one, one.account in shipping)})"
+      lines: >-
+        flatten(split.nets.transformList(i, net, odoo_credit_pieces(placed[i].quantity, net, placed[i].row)))
+        + split.rest.map(one, {'account_id': one.account, 'price': one.net.amount, 'quantity': 1, 'tax_ids': booking.taxes, 'tax': part.tax * 0, 'any_rate': true})
     is: "lines.transformList(i, line, i == 0 ? merge(line, {'tax': part.tax}) : line)"
 
   # `row` is an invoice or a sales order.

@@ -210,42 +210,30 @@ functions:
       : has(part.tax_rate) ? groups.filter(group, tryton_rate(group) == part.tax_rate)
       : size(groups) == 1 ? groups : []
 
-  # The lines that credit `net` of a group, shared among its revenue accounts.
-  tryton_credit_lines:
-    takes: {net: money, group: tryton_group, invoice: tryton_invoice, reason: text}
+  tryton_sum_accounts:
+    takes: {lines: list, currency: text}
     returns: list
-    let:
-      accounts: "index_by(group.lines, 'account').transformList(account, lines, lines)"
-      sums: "accounts.map(lines, sum(lines.map(line, tryton_number(line.amount))))"
-      shares: >-
-        sum(sums) == net.amount ? sums
-        : allocate(net, sums.exists(one, one > 0) ? sums.map(one, math.greatest(one, 0)) : sums.map(one, 1)).map(share, share.amount)
     is: >-
-      accounts.transformList(i, lines, shares[i] != 0 || (i == 0 && net == 0),
-      merge(tryton_credit_line([1, shares[i]], lines[0], group, invoice), {'description': reason}))
+      index_by(lines, 'account').transformList(account, same,
+      {'account': same[0].account, 'net': sum(same.map(line, tryton_money(line.amount, currency)))})
 
-  # The same, with lines of their own for the goods that the group has.
+  # The lines that credit a part: its goods, and the rest as an amount. A reversal repeats each line, by which a deferral is found.
   tryton_credit_part:
     takes: {part: part, group: tryton_group, invoice: tryton_invoice, reason: text, goods: [credited_goods]}
     returns: list
     let:
       sold: "index_by(group.lines.map(line, default(line.product.code, null) != null, merge(line, {'sku': line.product.code})), 'sku')"
-      named: "goods.filter(one, !has(part.shipping) && one.sku in sold)"
-      own: "fit_goods(named, part.net)"
-      # If all is credited and a discount lowers the goods, each line is reversed, so that each account gets back what it has.
-      is_reversed: >-
-        size(named) > 0 && part.net > 0 && sum(named.map(one, one.net)) > part.net && size(index_by(group.lines, 'account')) > 1
-        && sum(group.lines.map(line, tryton_number(line.amount))) == part.net.amount
-      rest: "part.net - sum(own.map(one, one.net))"
-      # What is credited beside goods is shipping or a fee, as far as the invoice has those.
-      others: "group.lines.filter(line, line.product == null)"
-      is_for_others: "(size(own) > 0 || has(part.shipping)) && size(others) > 0 && rest > 0 && rest.amount <= sum(others.map(line, tryton_number(line.amount)))"
+      named: "goods.map(one, !has(part.shipping) && one.sku in sold, merge(one, {'account': sold[one.sku][0].account, 'line': sold[one.sku][0]}))"
+      charges: "group.lines.filter(line, line.product == null)"
+      split: >-
+        split_credit(1, merge(part, {'goods': named}),
+        {'accounts': tryton_sum_accounts(group.lines, part.net.currency), 'charges': tryton_sum_accounts(charges, part.net.currency)})
       of_goods: >-
-        flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, merge(tryton_credit_line(piece, sold[one.sku][0], group, invoice),
-        {'product': sold[one.sku][0].product.id, 'unit': sold[one.sku][0].unit}))))
-    is: >-
-      is_reversed ? flatten(group.lines.map(line, tryton_reverse_line(line, group, invoice, part.net.currency)))
-      : of_goods + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, is_for_others ? merge(group, {'lines': others}) : group, invoice, reason))
+        flatten(split.nets.transformList(i, net, tryton_pieces(named[i].quantity, net).map(piece,
+        merge(tryton_credit_line(piece, named[i].line, group, invoice), {'product': named[i].line.product.id, 'unit': named[i].line.unit}))))
+      origins: "index_by((size(named) > 0 || has(part.shipping) ? charges : []) + group.lines, 'account')"
+      rest: "split.rest.map(one, merge(tryton_credit_line([1, one.net.amount], origins[string(one.account)][0], group, invoice), {'description': reason}))"
+    is: "split.is_reversal ? flatten(group.lines.map(line, tryton_reverse_line(line, group, invoice, part.net.currency))) : of_goods + rest"
 
   tryton_reverse_line:
     takes: {line: map, group: tryton_group, invoice: tryton_invoice, currency: text}
