@@ -642,7 +642,7 @@ def test_a_whole_credit_gives_each_account_back_what_it_has(books, kept):
         "credit_invoice", invoice_id=invoice["id"], customer_id=books.customer, reason="Void", goods=goods, **amounts
     )
     assert (services, -50) in read_accounts(invoice)
-    assert read_accounts(note) == [(account, -amount) for account, amount in read_accounts(invoice)]
+    assert read_accounts(note) == sorted((account, -amount) for account, amount in read_accounts(invoice))
 
 
 def test_revenue_on_another_account_than_that_of_its_category_is_misplaced(books):
