@@ -65,7 +65,7 @@ pub(crate) struct TaxPart {
     pub(crate) booking: Option<Value>,
 }
 
-/// Goods on a credit note.
+/// Goods on a credit note. With the quantity 0, only their price is cut.
 #[derive(Debug, Clone, Data)]
 pub(crate) struct CreditedGoods {
     pub(crate) sku: Text,

@@ -54,7 +54,7 @@ const CAN_CANCEL: &str = "can_cancel";
 
 impl Rules for Order {
     const NAME: &'static str = "order";
-    const EDITION: u32 = 1;
+    const EDITION: u32 = 2;
     const GIVEN: &'static [GivenSignature] = given::SIGNATURES;
     const FIGURES: &'static [&'static str] = &[CAN_CANCEL];
 

@@ -53,9 +53,9 @@ pub fn judge_booking(
     judge.judge_stage(stage, &answer)
 }
 
-/// Shares a credit note's `part: {net, shipping?, goods}` among the revenue accounts of its `invoice: {accounts, charges?}`. Each of these
-/// lists has `{account, net}`. Returns the `nets` of the goods, which may be lowered or none, the `rest` as such a list, and `is_reversal`,
-/// which is true if goods are credited with all of an invoice that has a negative line.
+/// Shares a credit note's `part: {net, shipping?, goods}` among the revenue accounts of its `invoice: {accounts, charges?, credited?}`.
+/// Each of these lists has `{account, net}`. Returns the `nets` of the goods, which may be lowered or none, the `rest` as such a list, and
+/// `is_reversal`, which is true if goods are credited with all of an invoice that has a negative line.
 ///
 /// # Errors
 /// If the edition is unknown, or a value does not have its type.

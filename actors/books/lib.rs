@@ -48,7 +48,7 @@ pub use planner::{
     ErpView, FoundDocument, LineGroup, LineKind, NetAndTax, PostingKind, QuestionTopic, SaleBooks, SaleFacts,
     SaleLine, SalePlan, SalePosting, SaleQuestion,
 };
-pub use planner::{plan_sale, summarize_sale};
+pub use planner::{plan_sale, plan_sale_by, summarize_sale};
 #[doc(hidden)]
 pub use remittance::{
     InvoiceToMatch, NumberGuesses, TransferMatch, TransferToMatch, guess_numbers, match_invoices,

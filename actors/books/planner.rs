@@ -31,7 +31,9 @@ pub use self::sale::{ErpView, FoundDocument, SaleFacts};
 pub use self::summary::summarize_sale;
 
 /// The newest edition of the planner's rules. A change that books differently is a branch on the edition, which a sale keeps for life.
-const EDITION: u32 = 1;
+/// The second credits goods on the invoices that have them, names the goods whose price is cut, and books no document for a cent of
+/// rounding between two shipments.
+const EDITION: u32 = 2;
 
 /// Maximum number of postings of one sale.
 const POSTINGS_MAX: usize = 2_000;
@@ -39,6 +41,7 @@ const POSTINGS_MAX: usize = 2_000;
 /// The inputs of one plan.
 #[derive(Clone, Copy)]
 struct SalePlanner<'p> {
+    edition: u32,
     sale: &'p SaleFacts,
     books: &'p SaleBooks,
     erp: &'p ErpView,
@@ -105,8 +108,17 @@ impl SalePlan {
 /// # Errors
 /// The member that cannot be read, or that the sale has more than 2,000 postings.
 pub fn plan_sale(facts: &Value, books: &Value, erp: &Value) -> Result<Value, String> {
+    plan_sale_by(1, facts, books, erp)
+}
+
+/// Does the same under any `edition`.
+///
+/// # Errors
+/// As for [`plan_sale`], or the edition is unknown.
+#[doc(hidden)]
+pub fn plan_sale_by(edition: u32, facts: &Value, books: &Value, erp: &Value) -> Result<Value, String> {
     let sale = convert::read_sale(facts)?;
-    let plan = sale.plan(1, &convert::read_books(books)?, &convert::read_erp(erp)?)?;
+    let plan = sale.plan(edition, &convert::read_books(books)?, &convert::read_erp(erp)?)?;
     Ok(convert::write_plan(&plan, &sale))
 }
 
@@ -129,7 +141,7 @@ impl SaleFacts {
                 "the order has more than {POSTINGS_MAX} postings: book the rest of it by hand"
             ));
         }
-        Ok(SalePlanner { sale: self, books, erp }.plan())
+        Ok(SalePlanner { edition, sale: self, books, erp }.plan())
     }
 }
 

@@ -298,6 +298,10 @@ impl Invoice {
     pub(super) fn build_credit_note(&self, turn: &Turn<'_>) -> RuleResult<InvoiceCall> {
         let (erp, wanted, credit) = (self.erp()?, self.request()?, self.credit()?);
         let is_whole = wanted.amount.as_ref().unwrap_or(&erp.total) == credit;
+        let select_goods = |is_cut: bool| {
+            let all = wanted.goods.as_ref().filter(|_| is_whole)?;
+            Some(all.iter().filter(|one| one.quantity.is_zero() == is_cut).cloned().collect::<Vec<_>>())
+        };
         Ok(InvoiceCall::WriteCredit(InvoiceCorrection {
             reference: self.name_credit_note(turn)?,
             invoice_id: self.id()?,
@@ -307,7 +311,8 @@ impl Invoice {
             parts: self.credit_parts()?.to_vec(),
             total: credit.clone(),
             apply: Some(require(self.applied.clone(), "applied")?),
-            goods: wanted.goods.clone().filter(|_| is_whole),
+            goods: select_goods(false),
+            price_cuts: select_goods(true).filter(|cuts| !cuts.is_empty()),
             purpose: wanted.purpose,
         }))
     }

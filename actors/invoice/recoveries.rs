@@ -57,6 +57,7 @@ impl Invoice {
             total: require(self.taken.clone(), "taken")?,
             apply: None,
             goods: None,
+            price_cuts: None,
             purpose: Some(CreditPurpose::WriteOff),
         }))
     }

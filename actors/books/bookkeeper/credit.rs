@@ -33,6 +33,8 @@ pub(super) struct CreditPart {
     accounts: Vec<AccountNet>,
     /// What they have of shipping and fees.
     charges: Vec<AccountNet>,
+    /// What earlier credit notes have taken off them.
+    credited: Vec<AccountNet>,
 }
 
 impl CreditPart {
@@ -43,7 +45,11 @@ impl CreditPart {
         if accounts.is_empty() {
             return Err("the invoice has no `accounts`".to_owned());
         }
+        let mut credited = invoice.read_all("credited", read)?;
+        // A write-off is on an account of its own.
+        credited.retain(|one| accounts.iter().any(|own| own.account == one.account));
         Ok(Self {
+            credited,
             is_shipping: part.is_set("shipping"),
             goods: part.read_all("goods", read)?,
             charges: invoice.read_all("charges", read)?,
@@ -53,19 +59,23 @@ impl CreditPart {
     }
 
     pub(super) fn split(&self) -> Result<Value, MoneyError> {
-        let is_whole = self.accounts.len() > 1 && sum(&self.accounts) == self.net.amount;
+        let is_whole = self.accounts.len() > 1 && sum(&self.list_left(&[])) == self.net.amount;
         let goods =
             if is_whole && self.net.amount > Decimal::ZERO { self.goods.clone() } else { self.fit_goods()? };
         let (rest, left) = (self.net.amount - sum(&goods), self.list_left(&goods));
-        let is_reversal = is_whole && !goods.is_empty() && left.iter().any(|one| one.net < Decimal::ZERO);
+        let is_reversal = is_whole
+            && self.credited.is_empty()
+            && !goods.is_empty()
+            && left.iter().any(|one| one.net < Decimal::ZERO);
+        let charges = self.list_open_charges(&left);
         // What is credited beside goods is shipping or a fee, as far as the invoice has those.
-        let is_for_charges = (self.is_shipping || !goods.is_empty()) && rest.abs() <= sum(&self.charges);
+        let is_for_charges = (self.is_shipping || !goods.is_empty()) && rest.abs() <= sum(&charges);
         let shares = if is_whole && !left.is_empty() {
             left
         } else if rest.is_zero() && !goods.is_empty() {
             Vec::new()
-        } else if is_for_charges && !self.charges.is_empty() {
-            self.spread(rest, &self.charges)?
+        } else if is_for_charges && !charges.is_empty() {
+            self.spread(rest, &charges)?
         } else {
             self.spread(rest, if left.is_empty() { &self.accounts } else { &left })?
         };
@@ -91,13 +101,22 @@ impl CreditPart {
         self.allocate(self.net.amount, &self.goods, &weights)
     }
 
-    /// Returns the accounts that have anything beside these `goods`, with that amount.
+    /// Returns the accounts that have anything beside these `goods` and earlier credits, with that amount.
     fn list_left(&self, goods: &[AccountNet]) -> Vec<AccountNet> {
         let left = self.accounts.iter().map(|one| {
-            let own = goods.iter().filter(|sold| sold.account == one.account);
+            let own = goods.iter().chain(&self.credited).filter(|sold| sold.account == one.account);
             AccountNet { net: one.net - own.map(|sold| sold.net).sum::<Decimal>(), ..one.clone() }
         });
         left.filter(|one| !one.net.is_zero()).collect()
+    }
+
+    /// Returns the charges, as far as their accounts have anything `left`.
+    fn list_open_charges(&self, left: &[AccountNet]) -> Vec<AccountNet> {
+        let lower = |charge: &AccountNet| {
+            let own = left.iter().find(|one| one.account == charge.account)?;
+            Some(AccountNet { net: charge.net.min(own.net), ..charge.clone() })
+        };
+        self.charges.iter().filter_map(lower).collect()
     }
 
     /// Shares an `amount` by what the `accounts` have. One whose sign differs from that of their sum gets nothing, unless all is credited.
@@ -151,14 +170,16 @@ mod tests {
 
     type Nets<'a> = &'a [(&'a str, i64)];
 
-    fn split(net: i64, shipping: bool, goods: Nets<'_>, accounts: Nets<'_>, charges: Nets<'_>) -> Value {
+    /// The invoice has its accounts, its charges and its earlier credits.
+    fn split(net: i64, shipping: bool, goods: Nets<'_>, invoice: [Nets<'_>; 3]) -> Value {
         let list = |all: Nets<'_>| -> Vec<_> {
             all.iter()
                 .map(|(account, net)| json!({"account": account, "net": format!("{net} EUR")}))
                 .collect()
         };
         let part = json!({"net": format!("{net} EUR"), "shipping": shipping, "goods": list(goods)});
-        let invoice = json!({"accounts": list(accounts), "charges": list(charges)});
+        let [accounts, charges, credited] = invoice.map(list);
+        let invoice = json!({"accounts": accounts, "charges": charges, "credited": credited});
         split_credit(&Value::Int(1), &(&part).into(), &(&invoice).into()).unwrap()
     }
 
@@ -179,7 +200,7 @@ mod tests {
 
     #[test]
     fn a_whole_credit_gives_each_account_back_what_it_has() {
-        let credit = |net, accounts| describe(&split(net, false, &[("a", 100)], accounts, &[]));
+        let credit = |net, accounts| describe(&split(net, false, &[("a", 100)], [accounts, &[], &[]]));
         assert_eq!(credit(50, &[("a", 100), ("b", -50)]), "goods 100, b -50, reversal");
         assert_eq!(credit(100, &[("a", 100), ("b", -50), ("c", 50)]), "goods 100, b -50, c 50, reversal");
         assert_eq!(credit(80, &[("a", 70), ("c", 10)]), "goods 100, a -30, c 10, reversal");
@@ -190,7 +211,7 @@ mod tests {
     #[test]
     fn goods_are_lowered_to_a_part_and_what_is_beside_them_is_a_charge() {
         let (accounts, charges): (Nets<'_>, Nets<'_>) = (&[("a", 300), ("c", 10)], &[("c", 10)]);
-        let credit = |net, shipping, goods| describe(&split(net, shipping, goods, accounts, charges));
+        let credit = |net, shipping, goods| describe(&split(net, shipping, goods, [accounts, charges, &[]]));
         assert_eq!(credit(40, false, &[("a", 60), ("a", 20)]), "goods 30, goods 10");
         assert_eq!(credit(105, false, &[("a", 100)]), "goods 100, c 5");
         assert_eq!(credit(121, false, &[("a", 100)]), "goods 100, a 20, c 1");
@@ -200,13 +221,23 @@ mod tests {
     }
 
     #[test]
+    fn an_amount_comes_off_what_earlier_credits_have_left() {
+        let invoice: [Nets<'_>; 3] =
+            [&[("a", 500), ("b", 100), ("c", 10)], &[("c", 10)], &[("a", 300), ("c", 10), ("lost", 7)]];
+        assert_eq!(describe(&split(300, false, &[], invoice)), "a 200, b 100");
+        assert_eq!(describe(&split(30, false, &[], invoice)), "a 20, b 10");
+        assert_eq!(describe(&split(106, false, &[("a", 100)], invoice)), "goods 100, a 3, b 3");
+    }
+
+    #[test]
     fn the_lines_always_add_up_to_the_part() {
         let mut random = StdRng::seed_from_u64(1);
         for _ in 0..2000 {
             let mut draw = |least| random.random_range(least..=4) * 7;
             let (goods, accounts) = ([("a", draw(0)), ("b", draw(0))], [("a", draw(-4)), ("b", draw(-4))]);
             let (net, count) = (draw(-4), usize::try_from(draw(0) % 3).unwrap());
-            let found = split(net, draw(0) == 0, &goods[..count], &accounts, &accounts[1..]);
+            let found =
+                split(net, draw(0) == 0, &goods[..count], [&accounts, &accounts[1..], &goods[count..]]);
             let lines = list_lines(&found);
             let sum: Decimal = lines.iter().map(|(_, net)| net).sum();
             assert!(sum == net.into() && !lines.is_empty(), "{net} of {accounts:?}: {lines:?}");

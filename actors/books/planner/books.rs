@@ -59,8 +59,8 @@ pub struct SalePosting {
     pub day: Date,
     pub amount: MoneyAmount,
     pub lines: Vec<SaleLine>,
-    /// Of a credit note, the goods at their invoiced prices. Of an invoice, the goods that it sets off. Of a reduction, what is left of
-    /// its goods; of a delivery or a return, all that has left or come back of them.
+    /// Of a credit note, the goods at their invoiced prices, and with the quantity 0 the cuts of prices. Of an invoice, the goods that it
+    /// sets off. Of a reduction, what is left of its goods; of a delivery or a return, all that has left or come back of them.
     pub goods: Vec<SaleLine>,
 }
 

@@ -6,7 +6,11 @@ use rust_decimal::Decimal;
 
 use super::SalePlanner;
 use super::books::{PostingKind, SalePosting};
-use super::lines::{SaleLine, count_goods};
+use super::difference::take_goods;
+use super::lines::{GoodsCount, SaleLine, count_goods, intersect, subtract, sum_groups};
+
+/// Amounts with tax, by their rates.
+type RateSums = BTreeMap<Option<Decimal>, Decimal>;
 
 /// An invoice, with what our postings have left of it.
 struct InvoiceBalance<'b> {
@@ -14,9 +18,11 @@ struct InvoiceBalance<'b> {
     /// The amount that can still be credited.
     left: Decimal,
     /// The same by tax rate. A credit without known rates lowers only `left`.
-    left_by_rate: BTreeMap<Option<Decimal>, Decimal>,
+    left_by_rate: RateSums,
     /// The shop's payments, less its refunds. The excess over `left` is owed to the customer.
     paid: Decimal,
+    /// The goods that no credit note has taken.
+    goods: GoodsCount,
 }
 
 impl InvoiceBalance<'_> {
@@ -28,8 +34,24 @@ impl InvoiceBalance<'_> {
         (self.left - self.paid).max(Decimal::ZERO)
     }
 
+    fn find_claim(&self, is_paid_back: bool) -> Decimal {
+        if is_paid_back { self.find_owed() } else { self.find_open() }
+    }
+
+    /// Returns the most that a credit can take.
+    fn find_room(&self, is_paid_back: bool) -> Decimal {
+        if is_paid_back { self.paid } else { self.left }
+    }
+
+    /// Returns a share of a `credit` for this invoice, still with all its lines.
+    fn draft_share(&self, credit: &SalePosting) -> SalePosting {
+        let day = credit.day.max(self.invoice.day);
+        SalePosting { day, goods: Vec::new(), ..credit.clone().concerning(self.invoice) }
+    }
+
     fn credit(&mut self, posting: &SalePosting, is_paid_back: bool) {
         let owed = if is_paid_back { self.find_owed().min(posting.amount.amount) } else { Decimal::ZERO };
+        self.goods = subtract(&self.goods, &count_goods(&posting.goods));
         self.left -= posting.amount.amount - owed;
         if is_paid_back {
             self.paid = (self.paid - posting.amount.amount).max(Decimal::ZERO);
@@ -40,6 +62,19 @@ impl InvoiceBalance<'_> {
     }
 }
 
+/// Returns true if one invoice owes money while another is open.
+fn is_crossed(balances: &[InvoiceBalance<'_>]) -> bool {
+    [true, false].into_iter().all(|is_owed| balances.iter().any(|one| !one.find_claim(is_owed).is_zero()))
+}
+
+fn sum_rates<'l>(lines: impl IntoIterator<Item = &'l SaleLine>) -> RateSums {
+    let mut sums = RateSums::new();
+    for line in lines {
+        *sums.entry(line.group.rate).or_default() += line.amount.gross();
+    }
+    sums
+}
+
 impl<'p> SalePlanner<'p> {
     /// Replays our postings. A payment goes to the invoices in their order.
     fn list_balances(self) -> Vec<InvoiceBalance<'p>> {
@@ -47,16 +82,12 @@ impl<'p> SalePlanner<'p> {
         for posting in &self.books.0 {
             match posting.kind {
                 PostingKind::Invoice => {
-                    let mut left_by_rate = BTreeMap::new();
-                    for line in &posting.lines {
-                        *left_by_rate.entry(line.group.rate).or_default() += line.amount.gross();
-                    }
-                    let left = posting.amount.amount;
                     balances.push(InvoiceBalance {
                         invoice: posting,
-                        left,
-                        left_by_rate,
+                        left: posting.amount.amount,
+                        left_by_rate: sum_rates(&posting.lines),
                         paid: Decimal::ZERO,
+                        goods: count_goods(&posting.lines),
                     });
                 }
                 PostingKind::Payment => {
@@ -86,33 +117,50 @@ impl<'p> SalePlanner<'p> {
         self.list_balances().iter().any(|balance| !balance.find_owed().is_zero())
     }
 
-    /// Divides a credit among the invoices: a refund first among those that owe money, and any other first among those that are open.
-    /// Then come those that existed on its day, so that it meets the same ones after a restore; those with its goods; and the newest.
-    ///
-    /// Returns `None` if they have too little left at its rates or of the money that it pays back, and if one would then owe money while
-    /// another is open.
-    pub(super) fn divide_credit(self, credit: &SalePosting, is_paid_back: bool) -> Option<Vec<SalePosting>> {
-        let find_claim =
-            |one: &InvoiceBalance<'_>| if is_paid_back { one.find_owed() } else { one.find_open() };
+    /// Returns the invoices in the order in which a credit goes to them: a refund first to those that owe money, and any other first to
+    /// those that are open. Then come those that existed on its day, so that it meets the same ones after a restore; those with its goods;
+    /// and the newest.
+    fn rank_balances(self, credit: &SalePosting, is_paid_back: bool) -> Vec<InvoiceBalance<'p>> {
         let (skus, mut balances) = (count_goods(&credit.goods), self.list_balances());
         balances.reverse();
         balances.sort_by_key(|one| {
             let has_goods = one.invoice.lines.iter().any(|line| skus.contains_key(&line.sku));
-            (find_claim(one).is_zero(), one.invoice.day > credit.day, !has_goods)
+            (one.find_claim(is_paid_back).is_zero(), one.invoice.day > credit.day, !has_goods)
         });
-        let mut later_claims: Decimal = balances.iter().map(find_claim).sum();
+        balances
+    }
+
+    /// Divides a credit among the invoices. Returns `None` if they have too little left at its rates or of the money that it pays back,
+    /// and if one would then owe money while another is open.
+    pub(super) fn divide_credit(self, credit: &SalePosting, is_paid_back: bool) -> Option<Vec<SalePosting>> {
+        let shares = self.divide_by_claims(credit, is_paid_back);
+        let has_goods = |share: &SalePosting| {
+            let wanted = count_goods(&share.goods);
+            self.list_balances()
+                .iter()
+                .any(|one| one.invoice.id == share.id && subtract(&wanted, &one.goods).is_empty())
+        };
+        if self.edition == 1 || matches!(shares.as_deref(), Some([only]) if has_goods(only)) {
+            return shares;
+        }
+        self.divide_by_goods(credit, is_paid_back).or(shares)
+    }
+
+    /// Gives each invoice as much as it owes or has open. The first gets all goods.
+    fn divide_by_claims(self, credit: &SalePosting, is_paid_back: bool) -> Option<Vec<SalePosting>> {
+        let mut balances = self.rank_balances(credit, is_paid_back);
+        let mut later_claims: Decimal = balances.iter().map(|one| one.find_claim(is_paid_back)).sum();
         // Money that is owed has its credit note, so the refund's own rates no longer say what is still to be credited.
         let has_parts = !credit.lines.is_empty() && (!is_paid_back || later_claims.is_zero());
         let (mut parts, mut goods) = (credit.lines.clone(), credit.goods.clone());
         let (mut rest, mut shares) = (credit.amount.amount, Vec::new());
         for balance in &mut balances {
-            later_claims -= find_claim(balance);
-            let most = rest.min(if is_paid_back { balance.paid } else { balance.left });
-            let room = (rest - later_claims).max(find_claim(balance)).min(most);
-            let day = credit.day.max(balance.invoice.day);
-            let share = SalePosting { day, goods: Vec::new(), ..credit.clone().concerning(balance.invoice) };
+            let claim = balance.find_claim(is_paid_back);
+            later_claims -= claim;
+            let room = (rest - later_claims).max(claim).min(rest.min(balance.find_room(is_paid_back)));
+            let share = balance.draft_share(credit);
             let share = if has_parts {
-                share.with_lines(self.take_parts(&mut parts, balance, room))
+                share.with_lines(self.take_parts(&mut parts, balance.left_by_rate.clone(), room))
             } else {
                 SalePosting { amount: self.sale.to_money(room), lines: Vec::new(), ..share }
             };
@@ -122,19 +170,57 @@ impl<'p> SalePlanner<'p> {
                 shares.push(SalePosting { goods: std::mem::take(&mut goods), ..share });
             }
         }
-        let is_crossed = balances.iter().any(|one| !one.find_owed().is_zero())
-            && balances.iter().any(|one| !one.find_open().is_zero());
-        (rest.is_zero() && !is_crossed).then_some(shares)
+        (rest.is_zero() && !is_crossed(&balances)).then_some(shares)
     }
 
-    /// Takes as much of `parts` as an invoice has left at their rates, up to `room`.
+    /// Gives each invoice the goods that it has at its own prices, so that they come off the accounts that have them. Whatever else is
+    /// credited goes to the first of those invoices that has room.
+    fn divide_by_goods(self, credit: &SalePosting, is_paid_back: bool) -> Option<Vec<SalePosting>> {
+        if is_paid_back && self.owes_money() || credit.goods.iter().any(|line| line.quantity.is_zero()) {
+            return None;
+        }
+        let mut balances = self.rank_balances(credit, is_paid_back);
+        let (mut parts, mut wanted) = (credit.lines.clone(), count_goods(&credit.goods));
+        let mut taken = Vec::new();
+        for balance in &mut balances {
+            let goods =
+                take_goods(&balance.invoice.lines, intersect(&wanted, &balance.goods), &self.sale.total);
+            if !goods.is_empty() {
+                wanted = subtract(&wanted, &count_goods(&goods));
+                let mut worth = sum_rates(&goods);
+                for (rate, most) in &mut worth {
+                    *most = balance.left_by_rate.get(rate).map_or_default(|left| *left.min(most));
+                }
+                let lines = self.take_parts(&mut parts, worth, balance.find_room(is_paid_back));
+                let share = SalePosting { goods, ..balance.draft_share(credit).with_lines(lines) };
+                balance.credit(&share, is_paid_back);
+                taken.push((balance, share));
+            }
+        }
+        let mut shares = Vec::new();
+        for (balance, share) in taken {
+            let more =
+                self.take_parts(&mut parts, balance.left_by_rate.clone(), balance.find_room(is_paid_back));
+            let sums = sum_groups(share.lines.iter().chain(&more)).into_iter();
+            balance.credit(&balance.draft_share(credit).with_lines(more), is_paid_back);
+            shares.push(
+                share.with_lines(sums.map(|(group, amount)| SaleLine::of_amount(group, amount)).collect()),
+            );
+        }
+        let amounts = || shares.iter().map(|share| share.amount.amount);
+        let is_whole = wanted.is_empty() && amounts().sum::<Decimal>() == credit.amount.amount;
+        (is_whole && amounts().all(|amount| amount > Decimal::ZERO) && !is_crossed(&balances))
+            .then_some(shares)
+    }
+
+    /// Takes as much of `parts` as is left at their rates, up to `room`.
     fn take_parts(
         self,
         parts: &mut [SaleLine],
-        balance: &InvoiceBalance<'_>,
+        mut left_by_rate: RateSums,
         mut room: Decimal,
     ) -> Vec<SaleLine> {
-        let (mut taken, mut left_by_rate) = (Vec::new(), balance.left_by_rate.clone());
+        let mut taken = Vec::new();
         for part in parts {
             let (left, whole) = (left_by_rate.entry(part.group.rate).or_default(), part.amount.gross());
             let gross = whole.min(room).min(*left);

@@ -1,10 +1,13 @@
 //! Plans the sales orders and invoices of a sale, and the credit notes for its edits.
 
+use std::collections::BTreeMap;
+
 use jiff::civil::Date;
+use rust_decimal::Decimal;
 
 use super::books::{PostingKind, SalePosting};
 use super::difference::{OrderDifference, find_difference};
-use super::lines::{SaleLine, add_up, count_goods};
+use super::lines::{NetAndTax, SaleLine, add_up, count_goods, find_slack};
 use super::shipments::DueLines;
 use super::{QuestionTopic, SalePlan, SalePlanner};
 
@@ -107,6 +110,33 @@ impl SalePlanner<'_> {
         }))
     }
 
+    /// Returns the net amounts by which goods that stay are invoiced too high. Their lines have the quantity 0.
+    fn list_price_cuts(self, due: &[SaleLine], removed: &[SaleLine]) -> Vec<SaleLine> {
+        let mut excess = BTreeMap::<_, Decimal>::new();
+        let mut add = |lines: &[SaleLine], sign: Decimal| {
+            for line in lines.iter().filter(|line| !line.sku.is_empty()) {
+                *excess.entry(line.sku.clone()).or_default() += line.amount.net * sign;
+            }
+        };
+        for posting in &self.books.0 {
+            match posting.kind {
+                PostingKind::Invoice | PostingKind::Edit => add(&posting.lines, Decimal::ONE),
+                PostingKind::Credit => {}
+                _ => continue,
+            }
+            add(&posting.goods, Decimal::NEGATIVE_ONE);
+        }
+        add(due, Decimal::NEGATIVE_ONE);
+        add(removed, Decimal::NEGATIVE_ONE);
+        let slack = find_slack(1, &self.sale.total);
+        let to_line = |(sku, net)| SaleLine {
+            sku,
+            amount: NetAndTax { net, tax: Decimal::ZERO },
+            ..SaleLine::default()
+        };
+        excess.into_iter().filter(|(_, net)| *net > slack).map(to_line).collect()
+    }
+
     fn plan_edit(self, due: &DueLines) -> Option<SalePlan> {
         let Self { sale, books, .. } = self;
         let (invoiced, day) = (books.list_invoiced(), self.follow_invoices(due.day.unwrap_or(sale.edited)));
@@ -148,7 +178,10 @@ impl SalePlanner<'_> {
             OrderDifference::Less { .. } if books.list(PostingKind::Refund).next().is_some() => {
                 by_hand("a refund is credited already, which may be for the same goods")
             }
-            OrderDifference::Less { lines, goods } => {
+            OrderDifference::Less { lines, mut goods } => {
+                if self.edition > 1 {
+                    goods.extend(self.list_price_cuts(&due.lines, &goods));
+                }
                 let credit =
                     self.draft(PostingKind::Credit, "", day).for_fact(&due.edition).with_lines(lines);
                 // An order can return to an earlier edition, whose credit note must not stand for this one.

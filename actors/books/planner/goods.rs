@@ -11,7 +11,7 @@ pub(super) const STOCK: &str = "Stock to correct";
 
 impl<'p> SalePlanner<'p> {
     pub(super) fn plan_goods(self) -> Option<SalePlan> {
-        let Self { sale, books, erp } = self;
+        let Self { sale, books, erp, .. } = self;
         if !erp.has_sales_orders || !books.is_invoiced() {
             return None;
         }
@@ -76,7 +76,7 @@ impl<'p> SalePlanner<'p> {
 
     /// Delivers what has left before the day of the last shipment. If the ERP cannot deliver a part, it waits for that day.
     fn plan_shipment(self) -> Option<SalePlan> {
-        let Self { sale, books, erp } = self;
+        let Self { sale, books, erp, .. } = self;
         sale.withdrawals.as_ref()?;
         self.list_shipped_before(sale.shipped).into_iter().find_map(|(day, shipped)| {
             let due = subtract(&shipped, &self.count_delivered());

@@ -13,7 +13,7 @@ use super::books::{PostingKind, SalePosting};
 use super::difference::{find_difference, take_goods};
 use super::goods::STOCK;
 use super::lines::{
-    GoodsCount, SaleLine, count_goods, describe_goods, intersect, subtract, sum_groups, unite,
+    GoodsCount, SaleLine, count_goods, describe_goods, find_slack, intersect, subtract, sum_groups, unite,
 };
 use super::{QuestionTopic, SalePlan, SalePlanner};
 
@@ -50,7 +50,23 @@ impl SalePlanner<'_> {
         let mut lines = take_goods(&self.sale.lines, goods, &self.sale.total);
         lines.extend(self.sale.lines.iter().filter(|line| line.sku.is_empty()).cloned());
         let is_possible = sum_groups(&lines).values().all(|sum| sum.gross() >= Decimal::ZERO);
+        if self.edition > 1 {
+            lines.extend(self.list_rounding(&lines));
+        }
         is_possible.then_some(DueLines { lines, edition, day, is_part: true })
+    }
+
+    /// Returns the cents by which a part is invoiced differently, since its share of an edited line is rounded anew. The next shipment's
+    /// invoice makes up for them.
+    fn list_rounding(self, part: &[SaleLine]) -> Vec<SaleLine> {
+        let mut lines = self.books.list_invoiced();
+        lines.extend(part.iter().map(SaleLine::negate));
+        let (rests, slack) = (sum_groups(&lines), find_slack(2 * part.len(), &self.sale.total));
+        let is_rounding = self.books.is_invoiced()
+            && count_goods(&lines).values().all(Decimal::is_zero)
+            && rests.values().all(|rest| rest.gross().abs() <= slack);
+        let rests = rests.into_iter().filter(|(_, rest)| is_rounding && !rest.gross().is_zero());
+        rests.map(|(group, rest)| SaleLine::of_amount(group, rest)).collect()
     }
 
     /// Fits a sales order of which the ERP has shipped a part to the edited sale.
@@ -59,8 +75,13 @@ impl SalePlanner<'_> {
         let (ordered, wanted) = (books.count_ordered(order), count_goods(&sale.lines));
         let (added, fact) = (subtract(&wanted, &ordered), format!("amended/{}", sale.edition));
         if !added.is_empty() && !books.has_note(&fact) {
+            let other_way = if self.edition > 1 {
+                ". If the ERP does not allow that, undo the edit and order them anew"
+            } else {
+                ""
+            };
             let reason = format!(
-                "was enlarged after a part had left: add {} to sales order {} in the ERP",
+                "was enlarged after a part had left: add {} to sales order {} in the ERP{other_way}",
                 describe_goods(&added),
                 order.number
             );
@@ -73,7 +94,7 @@ impl SalePlanner<'_> {
 
     /// Returns the order as it was before its edits, if that has no invoice yet. So reading it late gives the same documents and days.
     fn find_first(self) -> Option<DueLines> {
-        let Self { sale, books, erp } = self;
+        let Self { sale, books, erp, .. } = self;
         let first = sale.first.as_ref().filter(|_| sale.is_taxed && !erp.ships && !books.is_invoiced())?;
         find_difference(&sale.lines, &first.lines, &sale.total)?;
         (sale.find_billing_day() == Some(first.day)).then(|| DueLines {

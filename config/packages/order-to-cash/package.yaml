@@ -177,6 +177,11 @@ changes:
   - version: 3
     fixes: money
     note: >-
+      Goods of two invoices were credited on one, a cut price came off all revenue accounts, and a quantity that was raised after a partial
+      shipment could get an invoice for a cent.
+  - version: 3
+    fixes: money
+    note: >-
       After a deal's first invoice, a higher total passed the credit limit unchecked, a new payer was ignored, and a cancellation credited goods
       that the customer kept. A person is now asked.
   - version: 3

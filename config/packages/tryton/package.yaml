@@ -90,6 +90,11 @@ hooks:
 changes:
   - version: 3
     fixes: money
+    note: A credit of an amount was spread over the revenue accounts as if the invoice had no earlier credit note.
+  - version: 3
+    note: A sale's return is no longer taken for a clerk's sales order.
+  - version: 3
+    fixes: money
     note: >-
       If an invoice with a negative line on another revenue account was credited in full, that account kept its amount, and the others got
       too little back. A credit note in a foreign currency left revenue in later months if its rate differed from its invoice's.

@@ -792,6 +792,25 @@ def test_a_whole_credit_gives_each_account_back_what_it_has(books, fee):
     assert posted["8200"] == 50 and books.read_items(note["id"]) == {code: -amount for code, amount in posted.items()}
 
 
+def test_a_price_cut_and_the_rest_come_off_the_accounts_that_have_them(books):
+    def credit(net, **more):
+        tax, total = (money(f"{Decimal(net) * Decimal(factor):.2f}") for factor in ("0.19", "1.19"))
+        parts = [invoice["parts"][0] | {"net": money(net), "tax": tax}]
+        note = books.post(
+            "credit_invoice", invoice_id=invoice["id"], reason="Less", parts=parts, total=total, apply=total, **more
+        )
+        return {code: amount for code, amount in books.read_items(note["id"]).items() if code.startswith("84")}
+
+    sku = make_reference()
+    books.erp.add_products([{"sku": sku, "name": "Hose", "stock": None, "tax_rate": 19}])
+    account = {"property_account_income_id": find_id(books, "account.account", code="8404")}
+    books.erp.call("product.product", "write", [find_id(books, "product.product", default_code=sku)], account)
+    invoice = books.invoice(make_order(("MUG", 2, "100.00", "19.00", 19), (sku, 10, "50.00", "9.50", 19)))
+    assert credit("20.00", price_cuts=[{"sku": sku, "quantity": 0, "net": money("20.00")}]) == {"8404": 20}
+    assert credit("50.00", goods=[{"sku": "MUG", "quantity": 1, "net": money("50.00")}]) == {"8400": 50}
+    assert credit("80.00") == {"8400": 50, "8404": 30}
+
+
 def make_address(street):
     return {"street": street, "city": "Hamburg", "postal_code": "20457", "country": "DE"}
 

@@ -93,6 +93,7 @@ fn the_ledger_notices_each_planted_bug() {
 fn the_first_edition_makes_the_plans_of_its_release() {
     let digest = |seed| {
         let mut process = Process::new(None);
+        process.edition = 1;
         play(seed, &mut process).expect("the books are right");
         Hash::of(process.plans.as_bytes()).to_string()[..4].to_owned()
     };

@@ -67,7 +67,8 @@ fn judge_booking<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
 fn split_credit<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
     let values = list_values(args)?;
     let [edition, part, invoice] = &values[..] else { return Err(args.fault("it takes three arguments")) };
-    spend((count(part.get("goods")) + 1).saturating_mul(count(invoice.get("accounts"))))?;
+    let lines = count(part.get("goods")) + count(invoice.get("credited")) + 1;
+    spend(lines.saturating_mul(count(invoice.get("accounts"))))?;
     syncline_books::split_credit(edition, part, invoice).map(Val::Made).map_err(|why| args.fault(&why))
 }
 

@@ -164,7 +164,7 @@ actions:
 
 rules:
   use: order
-  edition: 1
+  edition: 2
   given:
     # The company and its systems.
     zone: company_zone()

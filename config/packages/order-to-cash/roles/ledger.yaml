@@ -157,6 +157,7 @@ shared:
           apply: input.apply
           parts: input.parts
           goods?: input.goods
+          price_cuts?: input.price_cuts
           purpose?: input.purpose
           reason: input.reason
         result: result.booking

@@ -90,11 +90,12 @@ operations:
 
   # Posts a credit note of `parts`, which add up to `total`, and sets `apply` of it against the invoice. The customer is owed the rest.
   # `goods` are among the parts. A system with products gives them lines of their own, at a lower price if their part is smaller.
+  # `price_cuts` are among the parts too. They have the quantity 0, and come off the accounts of their products.
   # Shipping may be a part of its own, with the same tax as another.
   # `purpose` is discount or write_off. A system that has an account for it books the net amount there.
   credit_invoice:
     input: {reference: text, invoice_id: text, customer_id: text, date: date, reason: text, parts: [part], total: money, apply: money,
-            goods?: [credited_goods], purpose?: text}
+            goods?: [credited_goods], price_cuts?: [credited_goods], purpose?: text}
     returns: {id: text, number: text, total: money, tax: money}
 
   # Posts a credit note that concerns no invoice, with the lines of `order`. A connector that has it also books each line with a `country`

@@ -64,6 +64,7 @@ types:
     is_part?: bool
     parts?: [part]
     goods?: [credited_goods]
+    price_cuts?: [credited_goods]
     purpose?: text             # discount or write_off for `parts`; of a payout, disputes or exchange: the account that gets its `fees`
     reason?: text
     account?: text

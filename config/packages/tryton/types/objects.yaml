@@ -82,7 +82,7 @@ objects:
     moves: [tryton_move]
     state: draft | running | closed
   tryton_invoice_line:
-    description: text
+    description, origin: text
     id, quantity: number
     account, account.: tryton_account
     amount: tryton_decimal

@@ -54,6 +54,10 @@ fn pin(packages: &Path) -> Files {
     for name in ["order-to-cash", "commerce", "texts"] {
         let mut own = Files::new();
         read_folder(&packages.join(name), "", &mut own);
+        // Only the first edition can book as the release did. The planner's own histories go through the later ones.
+        if let Some(order) = own.get_mut("processes/order.yaml") {
+            *order = order.replace("\n  edition: 2\n", "\n  edition: 1\n");
+        }
         files.extend(own.iter().map(|(path, text)| (format!(".packages/{name}/{path}"), text.clone())));
         lock.pin(&Package::read(name, own, &Reader::default()).unwrap());
     }

@@ -1,7 +1,7 @@
 //! Single situations, each with the postings that it must have.
 
 use serde_json::{Value as Json, json};
-use syncline_books::plan_sale;
+use syncline_books::{plan_sale, plan_sale_by};
 use syncline_model::value::Value;
 
 use super::ledger::read_text;
@@ -66,8 +66,8 @@ impl Sale {
         let mut steps = Vec::new();
         loop {
             let books = Value::list(self.books.iter().cloned());
-            let plan =
-                plan_sale(&to_value(&self.facts), &books, &to_value(&self.erp)).expect("it can be read");
+            let plan = plan_sale_by(2, &to_value(&self.facts), &books, &to_value(&self.erp))
+                .expect("it can be read");
             let next = read_text(&plan, "next");
             match &*next {
                 "nothing" => return steps,
@@ -283,6 +283,48 @@ fn each_shipment_of_an_unpaid_order_has_an_invoice_of_its_day() {
 }
 
 #[test]
+fn a_raised_quantity_gets_no_document_for_the_rounding_of_what_is_shipped() {
+    let mut sale = Sale::new();
+    let first = sale.edit(&[("MUG", 3, 1_000)]).report(&json!({"shipments": [ship(DAY, 2)]}));
+    assert_eq!(first, ["invoice shop-7 2026-11-30 7.93"]);
+    assert_eq!(sale.edit(&[("MUG", 4, 1_335)]).report(&json!({})), [""; 0]);
+    let news = json!({"shipped_on": LATER, "shipments": [ship(DAY, 2), ship(LATER, 2)]});
+    assert_eq!(sale.report(&news), ["invoice shop-7/2 2026-12-02 7.95"]);
+}
+
+#[test]
+fn goods_of_two_invoices_are_credited_on_each_as_far_as_it_has_them() {
+    let mut sale = Sale::new();
+    sale.edit(&[("MUG", 2, 10_000), ("LAMP", 1, 20_000)]).report(&json!({"shipments": [ship(DAY, 1)]}));
+    let rest =
+        json!({"date": LATER, "goods": [{"sku": "MUG", "quantity": 1}, {"sku": "LAMP", "quantity": 1}]});
+    sale.report(&json!({"shipped_on": LATER, "shipments": [ship(DAY, 1), rest]}));
+    let back = json!({"id": "r", "date": LATER, "amount": euros(11_900), "by_bank": true,
+        "parts": [{"tax_rate": 19, "net": euros(10_000), "tax": euros(1_900)}],
+        "goods": [{"sku": "MUG", "quantity": 2, "net": euros(10_000)}]});
+    let steps = sale.report(&json!({"refunds": [back]}));
+    assert_eq!(steps, ["refund shop-7/2 2026-12-02 59.50", "refund shop-7 2026-12-02 59.50"]);
+    for posting in sale.last.get("postings").and_then(Value::as_list).unwrap() {
+        let goods = posting.get("goods").and_then(Value::as_list).unwrap();
+        assert_eq!(goods.iter().map(|one| read_text(one, "quantity")).collect::<Vec<_>>(), ["1"]);
+    }
+}
+
+#[test]
+fn a_credit_note_names_the_goods_whose_price_is_cut() {
+    let mut sale = Sale::new();
+    sale.edit(&[("MUG", 2, 10_000), ("LAMP", 2, 20_000)]).report(&json!({"shipped_on": DAY}));
+    let mut cut = |lines| {
+        sale.edit(lines).report(&json!({}));
+        let goods = sale.last.get("postings").and_then(Value::as_list).unwrap()[0].get("goods");
+        let describe = |one| ["sku", "quantity", "net"].map(|name| read_text(one, name)).join(" ");
+        goods.and_then(Value::as_list).unwrap().iter().map(describe).collect::<Vec<_>>()
+    };
+    assert_eq!(cut(&[("MUG", 2, 8_000), ("LAMP", 1, 10_000)]), ["LAMP 1 100.00", "MUG 0 20.00"]);
+    assert_eq!(cut(&[("MUG", 2, 8_000), ("LAMP", 1, 9_000)]), ["LAMP 0 10.00"]);
+}
+
+#[test]
 fn a_clerks_invoice_for_the_whole_order_covers_its_partial_shipments() {
     let found = json!({"find_documents": true, "found": [find("invoice", "7", "1", 10_000)]});
     let mut sale = Sale::new().with_erp(&found);
@@ -342,7 +384,7 @@ fn a_sales_order_that_the_erp_has_begun_to_ship_is_cut_instead_of_replaced() {
 #[test]
 fn a_person_adds_goods_to_it() {
     let mut sale = ship_one_in_the_erp();
-    let question = "ask: was enlarged after a part had left: add 2 × MUG to sales order shop-7 in the ERP";
+    let question = "ask: was enlarged after a part had left: add 2 × MUG to sales order shop-7 in the ERP. If the ERP does not allow that, undo the edit and order them anew";
     assert_eq!(sale.edit(&[("MUG", 6, 30_000)]).report(&json!({})), [question]);
     assert_eq!(sale.agree(), [""; 0]);
 }
@@ -387,7 +429,7 @@ fn each_shipment_of_a_deal_is_invoiced_under_its_one_sales_order() {
 fn the_rest_of_a_deal_is_taken_off_or_added_by_a_person() {
     let mut sale = ship_six_of_a_deal(true);
     assert_eq!(sale.edit(&[("MUG", 8, 80_000)]).report(&json!({})), ["reduction shop-7 2026-12-02 0.00"]);
-    let question = "ask: was enlarged after a part had left: add 1 × MUG to sales order shop-7 in the ERP";
+    let question = "ask: was enlarged after a part had left: add 1 × MUG to sales order shop-7 in the ERP. If the ERP does not allow that, undo the edit and order them anew";
     assert_eq!(sale.edit(&[("MUG", 9, 90_000)]).report(&json!({})), [question]);
 }
 

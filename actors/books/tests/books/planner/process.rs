@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use serde_json::{Value as Json, json};
-use syncline_books::plan_sale;
+use syncline_books::plan_sale_by;
 use syncline_model::value::Value;
 
 use super::ledger::{Ledger, read_text, to_mark};
@@ -31,6 +31,7 @@ pub(super) struct Process {
     pub(super) memory: Memory,
     /// All plans so far, as JSON.
     pub(super) plans: String,
+    pub(super) edition: u32,
     bug: Option<Bug>,
 }
 
@@ -42,7 +43,7 @@ pub(super) fn change(posting: &Value, name: &str, text: &str) -> Value {
 
 impl Process {
     pub(super) fn new(bug: Option<Bug>) -> Self {
-        Self { ledger: Ledger::default(), memory: Memory::new(), plans: String::new(), bug }
+        Self { ledger: Ledger::default(), memory: Memory::new(), plans: String::new(), edition: 2, bug }
     }
 
     fn read_facts(&self, shop: &Shop) -> Value {
@@ -74,8 +75,8 @@ impl Process {
             &json!({"find_documents": can_search, "book_order": true, "reduce_order": true, "deliver_goods": true, "return_goods": true}),
         );
         for _ in 0..ROUNDS_MAX {
-            let plan =
-                plan_sale(&facts, &Value::list(self.memory.iter().cloned()), &erp).expect("it can be read");
+            let plan = plan_sale_by(self.edition, &facts, &Value::list(self.memory.iter().cloned()), &erp)
+                .expect("it can be read");
             self.plans.push_str(&plan.to_json());
             let postings = plan.get("postings").and_then(Value::as_list).expect("it has postings");
             match (&*read_text(&plan, "next"), &*read_text(&plan, "topic")) {

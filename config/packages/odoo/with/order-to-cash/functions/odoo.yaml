@@ -253,8 +253,9 @@ functions:
     returns: list
     let:
       taken: "take_quantities(rows.map(row, row.left), goods.quantity)"
-      nets: "allocate(goods.net, taken)"
-    is: "rows.transformList(i, row, taken[i] > 0, {'quantity': taken[i], 'net': nets[i], 'account': row.account_id[0], 'row': row})"
+      weights: "goods.quantity == 0 ? rows.map(row, row.left) : taken"
+      nets: "allocate(goods.net, weights)"
+    is: "rows.transformList(i, row, weights[i] > 0, {'quantity': taken[i], 'net': nets[i], 'account': row.account_id[0], 'row': row})"
 
   odoo_credit_pieces:
     takes: {quantity: number, net: money, row: map}
@@ -268,9 +269,9 @@ functions:
         values: {name: row.name, product_id: "row.product_id[0]", sale_line_ids: "[[6, 0, row.sale_line_ids]]"}
     is: "odoo_split({'description': '', 'quantity': quantity, 'net': net, 'unit_price': unit_price(net, quantity)}).map(piece, merge(piece, shared))"
 
-  # The lines that credit a part: its goods, and the rest as an amount. The first has all its tax.
+  # The lines that credit a part: its goods, and the rest as an amount. The first has all its tax. `earlier` are the lines of other credit notes.
   odoo_part_lines:
-    takes: {part: part, booking: odoo_booking, goods: [credited_goods], rows: list}
+    takes: {part: part, booking: odoo_booking, goods: [credited_goods], rows: list, earlier: list}
     returns: list
     let:
       sold: "index_by(rows.filter(row, row.tax_ids == booking.taxes && row.left > 0), 'sku')"
@@ -278,10 +279,14 @@ functions:
       placed: "flatten(named.map(one, odoo_place_goods(one, sold[one.sku])))"
       accounts: "booking.accounts.map(one, {'account': one.id, 'net': money(one.net, part.net.currency)})"
       shipping: "rows.map(row, has(part.shipping) && row.sku == odoo_setting('shipping_product'), row.account_id[0])"
-      split: "split_credit(1, merge(part, {'goods': placed}), {'accounts': accounts, 'charges': accounts.filter(one, one.account in shipping)})"
+      credited: "earlier.map(row, row.tax_ids == booking.taxes, {'account': row.account_id[0], 'net': odoo_money(row.amount_currency, part.net.currency)})"
+      split: >-
+        split_credit(1, merge(part, {'goods': placed}),
+        {'accounts': accounts, 'charges': accounts.filter(one, one.account in shipping), 'credited': credited})
+      amounts: "split.nets.transformList(i, net, placed[i].quantity == 0, {'account': placed[i].account, 'net': net}) + split.rest"
       lines: >-
-        flatten(split.nets.transformList(i, net, odoo_credit_pieces(placed[i].quantity, net, placed[i].row)))
-        + split.rest.map(one, {'account_id': one.account, 'price': one.net.amount, 'quantity': 1, 'tax_ids': booking.taxes, 'tax': part.tax * 0, 'any_rate': true})
+        flatten(split.nets.transformList(i, net, placed[i].quantity != 0, odoo_credit_pieces(placed[i].quantity, net, placed[i].row)))
+        + amounts.map(one, {'account_id': one.account, 'price': one.net.amount, 'quantity': 1, 'tax_ids': booking.taxes, 'tax': part.tax * 0, 'any_rate': true})
     is: "lines.transformList(i, line, i == 0 ? merge(line, {'tax': part.tax}) : line)"
 
   # `row` is an invoice or a sales order.

@@ -218,22 +218,26 @@ functions:
       {'account': same[0].account, 'net': sum(same.map(line, tryton_money(line.amount, currency)))})
 
   # The lines that credit a part: its goods, and the rest as an amount. A reversal repeats each line, by which a deferral is found.
+  # `earlier` are the lines of other credit notes.
   tryton_credit_part:
-    takes: {part: part, group: tryton_group, invoice: tryton_invoice, reason: text, goods: [credited_goods]}
+    takes: {part: part, group: tryton_group, invoice: tryton_invoice, reason: text, goods: [credited_goods], earlier: list}
     returns: list
     let:
       sold: "index_by(group.lines.map(line, default(line.product.code, null) != null, merge(line, {'sku': line.product.code})), 'sku')"
       named: "goods.map(one, !has(part.shipping) && one.sku in sold, merge(one, {'account': sold[one.sku][0].account, 'line': sold[one.sku][0]}))"
       charges: "group.lines.filter(line, line.product == null)"
+      own: "index_by(group.lines.map(line, {'key': 'account.invoice.line,' + string(line.id)}), 'key')"
+      credited: "earlier.map(line, line.origin in own, {'account': line.account, 'net': -tryton_money(line.amount, part.net.currency)})"
       split: >-
         split_credit(1, merge(part, {'goods': named}),
-        {'accounts': tryton_sum_accounts(group.lines, part.net.currency), 'charges': tryton_sum_accounts(charges, part.net.currency)})
+        {'accounts': tryton_sum_accounts(group.lines, part.net.currency), 'charges': tryton_sum_accounts(charges, part.net.currency), 'credited': credited})
       of_goods: >-
-        flatten(split.nets.transformList(i, net, tryton_pieces(named[i].quantity, net).map(piece,
+        flatten(split.nets.transformList(i, net, named[i].quantity != 0, tryton_pieces(named[i].quantity, net).map(piece,
         merge(tryton_credit_line(piece, named[i].line, group, invoice), {'product': named[i].line.product.id, 'unit': named[i].line.unit}))))
+      cuts: "split.nets.transformList(i, net, named[i].quantity == 0, tryton_credit_line([1, net.amount], named[i].line, group, invoice))"
       origins: "index_by((size(named) > 0 || has(part.shipping) ? charges : []) + group.lines, 'account')"
       rest: "split.rest.map(one, merge(tryton_credit_line([1, one.net.amount], origins[string(one.account)][0], group, invoice), {'description': reason}))"
-    is: "split.is_reversal ? flatten(group.lines.map(line, tryton_reverse_line(line, group, invoice, part.net.currency))) : of_goods + rest"
+    is: "split.is_reversal ? flatten(group.lines.map(line, tryton_reverse_line(line, group, invoice, part.net.currency))) : of_goods + cuts + rest"
 
   tryton_reverse_line:
     takes: {line: map, group: tryton_group, invoice: tryton_invoice, currency: text}

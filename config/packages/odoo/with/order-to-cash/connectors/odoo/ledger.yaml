@@ -113,12 +113,20 @@ operations:
             else: "input.target.number + ' does not have all the tax rates of the credit note'"
         result: "has(item.booking) ? item.booking : input.target.hint.parts.filter(own, default(own.tax_rate, -1) == default(item.tax_rate, -1))[0].booking"
       period: {when: steps.is_new, call: confirm_period, with: {date: input.date, is_taxed: true}}
-      skus: {result: "default(input.goods, []).map(one, one.sku) + input.parts.map(part, has(part.shipping), odoo_setting('shipping_product'))"}
+      goods: {result: "default(input.goods, []) + default(input.price_cuts, [])"}
+      skus: {result: "steps.goods.map(one, one.sku) + input.parts.map(part, has(part.shipping), odoo_setting('shipping_product'))"}
       sold: {when: "steps.is_new && size(steps.skus) > 0", call: read_sold, with: {id: input.target_id, skus: steps.skus}}
+      credited:
+        when: "steps.is_new && input.kind != 'invoice' && steps.bookings.exists(one, size(one.accounts) > 1)"
+        call: search
+        with:
+          model: "'account.move.line'"
+          domain: "[['move_id.reversed_entry_id', '=', int(input.target_id)], ['parent_state', '=', 'posted'], ['display_type', '=', 'product']]"
+          fields: "['account_id', 'tax_ids', 'amount_currency']"
       lines:
         result: >-
           flatten(input.parts.transformList(i, part, part.net != 0 || part.tax != 0,
-          odoo_part_lines(part, steps.bookings[i], default(input.goods, []), default(steps.sold.rows, []))))
+          odoo_part_lines(part, steps.bookings[i], steps.goods, default(steps.sold.rows, []), default(steps.credited.rows, []))))
       currency: {when: steps.is_new, call: find_currency, with: {code: input.total.currency}}
       code: {result: "has(input.purpose) ? default(lookup('odoo', input.purpose + '_account', 'value'), '') : ''"}
       account:

@@ -165,6 +165,14 @@ operations:
         with: {model: "'account.account'", domain: "tryton_account_domain([steps.code]) + [['type.revenue', '=', true]]", fields: "'id'"}
         expect: [{that: "size(result.rows) == 1", else: "'Tryton has no account ' + steps.code + ' of a type for revenue, which a credit note needs'"}]
         result: {account: "result.rows[0].id"}
+      goods: {result: "default(input.goods, []) + default(input.price_cuts, [])"}
+      credited:
+        when: "!has(input.booking) && steps.sign < 0 && steps.groups.exists(group, size(index_by(group.lines, 'account')) > 1)"
+        call: find
+        with:
+          model: "'account.invoice.line'"
+          domain: "[['origin.invoice', '=', steps.invoice.id, 'account.invoice.line'], ['invoice.state', 'in', ['posted', 'paid']]]"
+          fields: "'origin account amount'"
       created:
         when: "!has(input.booking)"
         call: create
@@ -181,7 +189,7 @@ operations:
             currency: steps.invoice.currency.id
             lines: >-
               [['create', flatten(steps.parts.map(part,
-              tryton_credit_part(part, part.groups[0], steps.invoice, input.reason, default(input.goods, []))))
+              tryton_credit_part(part, part.groups[0], steps.invoice, input.reason, steps.goods, default(steps.credited.rows, []))))
               .map(line, merge(merge(line, default(steps.account, {})), steps.sign < 0 ? {} : {'quantity': -line.quantity, 'origin': null}))]]
       draft:
         call: complete_draft

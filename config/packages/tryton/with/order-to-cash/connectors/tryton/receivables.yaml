@@ -17,7 +17,7 @@ operations:
       owed: "tryton_money(steps.party.receivable, steps.party.currency.code)"
       limit: "default(steps.party.credit_limit_amount, null) == null ? null : tryton_money(steps.party.credit_limit_amount, steps.party.currency.code)"
 
-  # A clerk may have written the order's number as "Reference" or as "Description".
+  # A clerk may have written the order's number as "Reference" or as "Description". A return has its sale's reference, and a negative total.
   find_documents:
     steps:
       buyer: {when: has(input.buyer), call: match_customer, with: input.buyer}
@@ -35,8 +35,8 @@ operations:
         with: {model: "'sale.sale'", domain: steps.named, fields: "steps.fields + 'sale_date invoice_state shipment_state'"}
       booked:
         result: >-
-          default(steps.sales.rows, []).filter(row, row.sale_date != null && (!(row.state in ['draft', 'quotation']) || is_own_reference(default(row.reference, ''), input.reference)))
-          + steps.invoices.rows.filter(row, row.number != null && tryton_number(row.total_amount) >= 0 && row.invoice_date != null)
+          (default(steps.sales.rows, []).filter(row, row.sale_date != null && (!(row.state in ['draft', 'quotation']) || is_own_reference(default(row.reference, ''), input.reference)))
+          + steps.invoices.rows.filter(row, row.number != null && row.invoice_date != null)).filter(row, tryton_number(row.total_amount) >= 0)
     result:
       customer_id?: steps.buyer.id
       hint: {is_new: "size(default(steps.sales.rows, []) + steps.invoices.rows) == 0"}
