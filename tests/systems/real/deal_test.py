@@ -129,34 +129,37 @@ def hose(site):
     site.erp.call("product.template", "write", [product["template"]], {"account_category": category})
 
 
-def test_returns_cuts_and_a_cancellation_leave_each_revenue_account_right(site, hose):
+@pytest.mark.parametrize("change", ["return", "cut"])
+def test_credit_notes_leave_each_revenue_account_right(site, hose, change):
     def read_revenue():
-        domain = [["invoice.party.name", "like", "Accounts %"], ["invoice.state", "in", ["posted", "paid"]]]
+        domain = [["invoice.party.name", "like", f"Accounts {change} %"], ["invoice.state", "in", ["posted", "paid"]]]
         lines = site.search("account.invoice.line", domain, "account.code", "amount")
         return [sum(Decimal(one["amount"]) for one in lines if one["account."]["code"] == code) for code in ("4.1.1", "4.1.2")]
 
     def release():
         site.poll("odoo_crm")
         site.decide(f"order/odoo_crm-{deal}", "Release it")
-        assert site.list_questions() == {}
 
-    deal = site.crm.win(site.crm.add_company("Accounts"), 3)
+    deal = site.crm.win(site.crm.add_company(f"Accounts {change}"), 3)
     site.crm.add_line(deal, "HOSE", 4)
     site.poll("odoo_crm")
     site.ship(deal, 2)
     site.erp.ship(f"odoo_crm-{deal}", "P-2", {"PUMP": 1, "HOSE": 4})
     site.poll("deliveries")
     assert site.list_nets(deal) == [200, 500]
-    hoses = site.crm.call("sale.order.line", "search", [["order_id", "=", deal], ["product_id", "=", site.crm.products["HOSE"]]])
-    site.crm.call("sale.order.line", "write", hoses, {"price_unit": 90})
-    release()
-    assert read_revenue() == [300, 360]
-    site.erp.take_back(f"odoo_crm-{deal}", {"PUMP": 2})
-    site.poll("deliveries")
-    assert (read_revenue(), site.list_questions()) == ([100, 360], {})
+    if change == "cut":
+        domain = [["order_id", "=", deal], ["product_id", "=", site.crm.products["HOSE"]]]
+        site.crm.call("sale.order.line", "write", site.crm.call("sale.order.line", "search", domain), {"price_unit": 90})
+        release()
+    else:
+        site.erp.take_back(f"odoo_crm-{deal}", {"PUMP": 2})
+        site.poll("deliveries")
+    assert (read_revenue(), site.list_questions()) == ([300, 360] if change == "cut" else [100, 400], {})
     site.crm.call("sale.order", "action_cancel", [deal])
-    release()
-    assert read_revenue() == [0, 0]
+    with pytest.raises(Refused, match="come back"):
+        release()
+    site.decide(f"order/odoo_crm-{deal}", "They do not come back")
+    assert (read_revenue(), site.list_questions()) == ([0, 0], {})
 
 
 def test_the_crm_learns_of_goods_that_are_short_and_a_cancellation_frees_them(site):

@@ -799,16 +799,16 @@ def test_a_price_cut_and_the_rest_come_off_the_accounts_that_have_them(books):
         note = books.post(
             "credit_invoice", invoice_id=invoice["id"], reason="Less", parts=parts, total=total, apply=total, **more
         )
-        return {code: amount for code, amount in books.read_items(note["id"]).items() if code.startswith("84")}
+        return {code: amount for code, amount in books.read_items(note["id"]).items() if code.startswith("8")}
 
     sku = make_reference()
     books.erp.add_products([{"sku": sku, "name": "Hose", "stock": None, "tax_rate": 19}])
-    account = {"property_account_income_id": find_id(books, "account.account", code="8404")}
+    account = {"property_account_income_id": find_id(books, "account.account", code="8200")}
     books.erp.call("product.product", "write", [find_id(books, "product.product", default_code=sku)], account)
     invoice = books.invoice(make_order(("MUG", 2, "100.00", "19.00", 19), (sku, 10, "50.00", "9.50", 19)))
-    assert credit("20.00", price_cuts=[{"sku": sku, "quantity": 0, "net": money("20.00")}]) == {"8404": 20}
+    assert credit("20.00", price_cuts=[{"sku": sku, "quantity": 0, "net": money("20.00")}]) == {"8200": 20}
     assert credit("50.00", goods=[{"sku": "MUG", "quantity": 1, "net": money("50.00")}]) == {"8400": 50}
-    assert credit("80.00") == {"8400": 50, "8404": 30}
+    assert credit("80.00") == {"8400": 50, "8200": 30}
 
 
 def make_address(street):
