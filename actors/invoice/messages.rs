@@ -185,7 +185,7 @@ pub(crate) struct InvoiceCorrection {
     /// Of a credit note, the amount that is set against the invoice.
     pub(super) apply: Option<Funds>,
     pub(super) goods: Option<Vec<CreditedGoods>>,
-    /// They are apart from `goods`, because older connectors cannot book a quantity of 0.
+    /// The goods whose price is cut. They are apart from `goods`, because older connectors cannot book a quantity of 0.
     pub(super) price_cuts: Option<Vec<CreditedGoods>>,
     pub(super) purpose: Option<CreditPurpose>,
 }

@@ -31,9 +31,9 @@ pub(super) struct CreditPart {
     goods: Vec<AccountNet>,
     /// Each account once.
     accounts: Vec<AccountNet>,
-    /// What they have of shipping and fees.
+    /// The shipping and the fees on those accounts.
     charges: Vec<AccountNet>,
-    /// What earlier credit notes have taken off them.
+    /// The lines of earlier credit notes on those accounts.
     credited: Vec<AccountNet>,
 }
 
@@ -68,7 +68,7 @@ impl CreditPart {
             && !goods.is_empty()
             && left.iter().any(|one| one.net < Decimal::ZERO);
         let charges = self.list_open_charges(&left);
-        // What is credited beside goods is shipping or a fee, as far as the invoice has those.
+        // An amount beside goods counts as shipping or a fee, as far as the invoice has those.
         let is_for_charges = (self.is_shipping || !goods.is_empty()) && rest.abs() <= sum(&charges);
         let shares = if is_whole && !left.is_empty() {
             left
