@@ -18,6 +18,10 @@ impl AccountNet {
         let account = record.get("account").ok_or("`account` is missing")?.clone();
         Ok(Self { account, net: record.read_part("net", currency)?.amount })
     }
+
+    fn with_net(&self, net: Decimal) -> Self {
+        Self { account: self.account.clone(), net }
+    }
 }
 
 fn sum(all: &[AccountNet]) -> Decimal {
@@ -105,7 +109,7 @@ impl CreditPart {
     fn list_left(&self, goods: &[AccountNet]) -> Vec<AccountNet> {
         let left = self.accounts.iter().map(|one| {
             let own = goods.iter().chain(&self.credited).filter(|sold| sold.account == one.account);
-            AccountNet { net: one.net - own.map(|sold| sold.net).sum::<Decimal>(), ..one.clone() }
+            one.with_net(one.net - own.map(|sold| sold.net).sum::<Decimal>())
         });
         left.filter(|one| !one.net.is_zero()).collect()
     }
@@ -114,7 +118,7 @@ impl CreditPart {
     fn list_open_charges(&self, left: &[AccountNet]) -> Vec<AccountNet> {
         let lower = |charge: &AccountNet| {
             let own = left.iter().find(|one| one.account == charge.account)?;
-            Some(AccountNet { net: charge.net.min(own.net), ..charge.clone() })
+            Some(charge.with_net(charge.net.min(own.net)))
         };
         self.charges.iter().filter_map(lower).collect()
     }
@@ -124,11 +128,7 @@ impl CreditPart {
     fn spread(&self, amount: Decimal, accounts: &[AccountNet]) -> Result<Vec<AccountNet>, MoneyError> {
         let all = sum(accounts);
         if amount.is_zero() {
-            return Ok(accounts
-                .iter()
-                .take(1)
-                .map(|one| AccountNet { net: amount, ..one.clone() })
-                .collect());
+            return Ok(accounts.iter().take(1).map(|one| one.with_net(amount)).collect());
         }
         if all == amount {
             return Ok(accounts.to_vec());
@@ -151,11 +151,7 @@ impl CreditPart {
         weights: &[Decimal],
     ) -> Result<Vec<AccountNet>, MoneyError> {
         let shares = self.net.with_amount(amount).allocate(weights)?;
-        Ok(among
-            .iter()
-            .zip(shares)
-            .map(|(one, share)| AccountNet { net: share.amount, ..one.clone() })
-            .collect())
+        Ok(among.iter().zip(shares).map(|(one, share)| one.with_net(share.amount)).collect())
     }
 }
 

@@ -178,17 +178,21 @@ impl SaleBooks {
         subtract(&count_goods(&order.lines), &count_goods(taken_off))
     }
 
+    /// Returns the postings that change what is invoiced.
+    pub(super) fn list_billing(&self) -> impl Iterator<Item = &SalePosting> {
+        self.0
+            .iter()
+            .filter(|one| matches!(one.kind, PostingKind::Invoice | PostingKind::Edit | PostingKind::Credit))
+    }
+
     /// Returns lines that add up to the order as it is invoiced, after all edits and before all refunds.
     pub(super) fn list_invoiced(&self) -> Vec<SaleLine> {
         let only_quantity =
             |line: &SaleLine| SaleLine::of_goods((line.sku.clone(), Decimal::ZERO - line.quantity));
         let mut lines = Vec::new();
-        for posting in &self.0 {
-            match posting.kind {
-                PostingKind::Invoice | PostingKind::Edit => lines.extend(posting.lines.iter().cloned()),
-                PostingKind::Credit => lines.extend(posting.lines.iter().map(SaleLine::negate)),
-                _ => continue,
-            }
+        for posting in self.list_billing() {
+            let sign = if posting.kind == PostingKind::Credit { SaleLine::negate } else { SaleLine::clone };
+            lines.extend(posting.lines.iter().map(sign));
             lines.extend(posting.goods.iter().map(only_quantity));
         }
         lines

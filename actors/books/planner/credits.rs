@@ -13,6 +13,7 @@ use super::lines::{GoodsCount, SaleLine, count_goods, intersect, subtract, sum_g
 type RateSums = BTreeMap<Option<Decimal>, Decimal>;
 
 /// An invoice, with what our postings have left of it.
+#[derive(Clone)]
 struct InvoiceBalance<'b> {
     invoice: &'b SalePosting,
     /// The amount that can still be credited.
@@ -56,15 +57,21 @@ impl InvoiceBalance<'_> {
         if is_paid_back {
             self.paid = (self.paid - posting.amount.amount).max(Decimal::ZERO);
         }
-        for line in posting.lines.iter().filter(|_| owed.is_zero()) {
-            *self.left_by_rate.entry(line.group.rate).or_default() -= line.amount.gross();
+        if owed.is_zero() {
+            for (rate, gross) in sum_rates(&posting.lines) {
+                *self.left_by_rate.entry(rate).or_default() -= gross;
+            }
         }
     }
 }
 
+fn has_owed(balances: &[InvoiceBalance<'_>]) -> bool {
+    balances.iter().any(|one| !one.find_owed().is_zero())
+}
+
 /// Returns true if one invoice owes money while another is open.
 fn is_crossed(balances: &[InvoiceBalance<'_>]) -> bool {
-    [true, false].into_iter().all(|is_owed| balances.iter().any(|one| !one.find_claim(is_owed).is_zero()))
+    has_owed(balances) && balances.iter().any(|one| !one.find_open().is_zero())
 }
 
 fn sum_rates<'l>(lines: impl IntoIterator<Item = &'l SaleLine>) -> RateSums {
@@ -114,7 +121,7 @@ impl<'p> SalePlanner<'p> {
 
     /// Returns true if a credit note is still to be paid back.
     pub(super) fn owes_money(self) -> bool {
-        self.list_balances().iter().any(|balance| !balance.find_owed().is_zero())
+        has_owed(&self.list_balances())
     }
 
     /// Returns the invoices in the order in which a credit goes to them: a refund first to those that owe money, and any other first to
@@ -133,22 +140,25 @@ impl<'p> SalePlanner<'p> {
     /// Divides a credit among the invoices. Returns `None` if they have too little left at its rates or of the money that it pays back,
     /// and if one would then owe money while another is open.
     pub(super) fn divide_credit(self, credit: &SalePosting, is_paid_back: bool) -> Option<Vec<SalePosting>> {
-        let shares = self.divide_by_claims(credit, is_paid_back);
+        let balances = self.rank_balances(credit, is_paid_back);
+        let shares = self.divide_by_claims(balances.clone(), credit, is_paid_back);
         let has_goods = |share: &SalePosting| {
             let wanted = count_goods(&share.goods);
-            self.list_balances()
-                .iter()
-                .any(|one| one.invoice.id == share.id && subtract(&wanted, &one.goods).is_empty())
+            balances.iter().any(|one| one.invoice.id == share.id && subtract(&wanted, &one.goods).is_empty())
         };
         if self.edition == 1 || matches!(shares.as_deref(), Some([only]) if has_goods(only)) {
             return shares;
         }
-        self.divide_by_goods(credit, is_paid_back).or(shares)
+        self.divide_by_goods(balances, credit, is_paid_back).or(shares)
     }
 
     /// Gives each invoice as much as it owes or has open. The first gets all goods.
-    fn divide_by_claims(self, credit: &SalePosting, is_paid_back: bool) -> Option<Vec<SalePosting>> {
-        let mut balances = self.rank_balances(credit, is_paid_back);
+    fn divide_by_claims(
+        self,
+        mut balances: Vec<InvoiceBalance<'p>>,
+        credit: &SalePosting,
+        is_paid_back: bool,
+    ) -> Option<Vec<SalePosting>> {
         let mut later_claims: Decimal = balances.iter().map(|one| one.find_claim(is_paid_back)).sum();
         // Money that is owed has its credit note, so the refund's own rates no longer say what is still to be credited.
         let has_parts = !credit.lines.is_empty() && (!is_paid_back || later_claims.is_zero());
@@ -175,11 +185,15 @@ impl<'p> SalePlanner<'p> {
 
     /// Gives each invoice the goods that it has at its own prices, so that they come off the accounts that have them. Whatever else is
     /// credited goes to the first of those invoices that has room.
-    fn divide_by_goods(self, credit: &SalePosting, is_paid_back: bool) -> Option<Vec<SalePosting>> {
-        if is_paid_back && self.owes_money() || credit.goods.iter().any(|line| line.quantity.is_zero()) {
+    fn divide_by_goods(
+        self,
+        mut balances: Vec<InvoiceBalance<'p>>,
+        credit: &SalePosting,
+        is_paid_back: bool,
+    ) -> Option<Vec<SalePosting>> {
+        if is_paid_back && has_owed(&balances) || credit.goods.iter().any(|line| line.quantity.is_zero()) {
             return None;
         }
-        let mut balances = self.rank_balances(credit, is_paid_back);
         let (mut parts, mut wanted) = (credit.lines.clone(), count_goods(&credit.goods));
         let mut taken = Vec::new();
         for balance in &mut balances {

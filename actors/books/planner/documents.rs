@@ -112,22 +112,14 @@ impl SalePlanner<'_> {
 
     /// Returns the net amounts by which goods that stay are invoiced too high. Their lines have the quantity 0.
     fn list_price_cuts(self, due: &[SaleLine], removed: &[SaleLine]) -> Vec<SaleLine> {
+        let billing = || self.books.list_billing();
+        let billed = billing().filter(|one| one.kind != PostingKind::Credit).flat_map(|one| &one.lines);
+        let taken_off = billing().flat_map(|one| &one.goods).chain(due).chain(removed);
         let mut excess = BTreeMap::<_, Decimal>::new();
-        let mut add = |lines: &[SaleLine], sign: Decimal| {
-            for line in lines.iter().filter(|line| !line.sku.is_empty()) {
-                *excess.entry(line.sku.clone()).or_default() += line.amount.net * sign;
-            }
-        };
-        for posting in &self.books.0 {
-            match posting.kind {
-                PostingKind::Invoice | PostingKind::Edit => add(&posting.lines, Decimal::ONE),
-                PostingKind::Credit => {}
-                _ => continue,
-            }
-            add(&posting.goods, Decimal::NEGATIVE_ONE);
+        for line in billed.cloned().chain(taken_off.map(SaleLine::negate)).filter(|line| !line.sku.is_empty())
+        {
+            *excess.entry(line.sku).or_default() += line.amount.net;
         }
-        add(due, Decimal::NEGATIVE_ONE);
-        add(removed, Decimal::NEGATIVE_ONE);
         let slack = find_slack(1, &self.sale.total);
         let to_line = |(sku, net)| SaleLine {
             sku,

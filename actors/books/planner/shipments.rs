@@ -50,7 +50,7 @@ impl SalePlanner<'_> {
         let mut lines = take_goods(&self.sale.lines, goods, &self.sale.total);
         lines.extend(self.sale.lines.iter().filter(|line| line.sku.is_empty()).cloned());
         let is_possible = sum_groups(&lines).values().all(|sum| sum.gross() >= Decimal::ZERO);
-        if self.edition > 1 {
+        if self.edition > 1 && self.books.is_invoiced() {
             lines.extend(self.list_rounding(&lines));
         }
         is_possible.then_some(DueLines { lines, edition, day, is_part: true })
@@ -62,8 +62,7 @@ impl SalePlanner<'_> {
         let mut lines = self.books.list_invoiced();
         lines.extend(part.iter().map(SaleLine::negate));
         let (rests, slack) = (sum_groups(&lines), find_slack(2 * part.len(), &self.sale.total));
-        let is_rounding = self.books.is_invoiced()
-            && count_goods(&lines).values().all(Decimal::is_zero)
+        let is_rounding = count_goods(&lines).values().all(Decimal::is_zero)
             && rests.values().all(|rest| rest.gross().abs() <= slack);
         let rests = rests.into_iter().filter(|(_, rest)| is_rounding && !rest.gross().is_zero());
         rests.map(|(group, rest)| SaleLine::of_amount(group, rest)).collect()

@@ -5,7 +5,7 @@ use syncline_books::{plan_sale, plan_sale_by};
 use syncline_model::value::Value;
 
 use super::ledger::read_text;
-use super::process::change;
+use super::process::{NEWEST_EDITION, change};
 use crate::company::{euros, to_value, with};
 
 const DAY: &str = "2026-11-30";
@@ -66,7 +66,7 @@ impl Sale {
         let mut steps = Vec::new();
         loop {
             let books = Value::list(self.books.iter().cloned());
-            let plan = plan_sale_by(2, &to_value(&self.facts), &books, &to_value(&self.erp))
+            let plan = plan_sale_by(NEWEST_EDITION, &to_value(&self.facts), &books, &to_value(&self.erp))
                 .expect("it can be read");
             let next = read_text(&plan, "next");
             match &*next {
@@ -455,4 +455,11 @@ fn an_order_that_is_read_after_its_edit_gets_the_documents_and_days_of_one_that_
         steps[..2],
         ["known invoice shop-7 2026-11-30 119.00", "known invoice shop-7/2 2026-11-30 59.50"]
     );
+}
+
+#[test]
+fn no_edition_is_newer_than_the_one_that_these_tests_run() {
+    let Sale { facts, erp, .. } = Sale::new();
+    let plan = plan_sale_by(NEWEST_EDITION + 1, &to_value(&facts), &Value::list([]), &to_value(&erp));
+    assert_eq!(plan, Err(format!("this program plans only up to edition {NEWEST_EDITION}")));
 }

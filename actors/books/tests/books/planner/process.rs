@@ -12,6 +12,8 @@ use super::ledger::{Ledger, read_text, to_mark};
 use super::shop::{Shop, write_day};
 use crate::company::{to_value, with};
 
+/// The edition of the histories and the cases.
+pub(super) const NEWEST_EDITION: u32 = 2;
 /// No report needs as many plans.
 const ROUNDS_MAX: usize = 60;
 
@@ -43,7 +45,13 @@ pub(super) fn change(posting: &Value, name: &str, text: &str) -> Value {
 
 impl Process {
     pub(super) fn new(bug: Option<Bug>) -> Self {
-        Self { ledger: Ledger::default(), memory: Memory::new(), plans: String::new(), edition: 2, bug }
+        Self {
+            ledger: Ledger::default(),
+            memory: Memory::new(),
+            plans: String::new(),
+            edition: NEWEST_EDITION,
+            bug,
+        }
     }
 
     fn read_facts(&self, shop: &Shop) -> Value {
