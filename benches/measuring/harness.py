@@ -111,6 +111,12 @@ def add_source(config, name, has_intake=False, key_prefix=""):
     (config / f"sources/{name}.yaml").write_text(text if has_intake else re.sub(r"(?m)^intake:.*\n", "", text))
 
 
+def read_cpu(pid: int) -> float:
+    """Returns the CPU time of a process so far, in seconds."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
 def allow_many_files():
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
@@ -149,8 +155,7 @@ class Measured(kit.Server):
 
     def read_cpu(self):
         """Returns the CPU time so far, in seconds."""
-        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return read_cpu(self.process.pid)
 
     def read_number(self, file, name):
         """Returns a number of a file in /proc/PID; 0 if this kernel does not keep it."""

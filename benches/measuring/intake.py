@@ -7,6 +7,7 @@ import re
 import tempfile
 import threading
 import time
+from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from importlib import import_module
@@ -65,6 +66,30 @@ def measure_drain(node: Any) -> dict[str, float]:
     return {"seconds": seconds, "rate": count / seconds, "cpu_us": (last.cpu - first.cpu) * 1e6 / count}
 
 
+def compare_counts(node: Any, files: Iterable[Path], key_prefix: str = "") -> tuple[int, int]:
+    """Returns how many acknowledged messages the entities lack, and how many they have beyond those, entity by entity.
+
+    The files are those of `syncline load --acked`.
+    """
+    acknowledged: collections.Counter[str] = collections.Counter()
+    for file in files:
+        with file.open() as lines:
+            acknowledged.update(line.split()[1] for line in lines)
+    applied: collections.Counter[str] = collections.Counter()
+    headers = node.build_headers()
+    with closing(http.client.HTTPConnection("127.0.0.1", node.port, timeout=60)) as connection:
+        for key in acknowledged:
+            path = f"/v1/entities/touch/{key_prefix}{key}"
+            connection.request("GET", path, headers=headers)
+            answer = connection.getresponse()
+            body = answer.read()
+            if answer.status != 200:
+                connection.close()
+                body = node.ask(path, may_be_missing=True)
+            applied[key] = int(json.loads(body)["fields"]["touches"]) if body else 0
+    return (acknowledged - applied).total(), (applied - acknowledged).total()
+
+
 class Sender:
     """Adds a source with an intake and entities of its own to `config`, and remembers which of its messages are acknowledged."""
 
@@ -87,21 +112,7 @@ class Sender:
         return self.loads[-1]
 
     def compare_counts(self, node: Any) -> tuple[int, int]:
-        """Returns how many acknowledged messages the entities lack, and how many they have beyond those, entity by entity."""
-        acknowledged = collections.Counter(key for file in self.folder.iterdir() for key in file.read_text().split()[1::2])
-        applied: collections.Counter[str] = collections.Counter()
-        headers = node.build_headers()
-        with closing(http.client.HTTPConnection("127.0.0.1", node.port, timeout=60)) as connection:
-            for key in acknowledged:
-                path = f"/v1/entities/touch/{self.key_prefix}{key}"
-                connection.request("GET", path, headers=headers)
-                answer = connection.getresponse()
-                body = answer.read()
-                if answer.status != 200:
-                    connection.close()
-                    body = node.ask(path, may_be_missing=True)
-                applied[key] = int(json.loads(body)["fields"]["touches"]) if body else 0
-        return (acknowledged - applied).total(), (applied - acknowledged).total()
+        return compare_counts(node, self.folder.iterdir(), self.key_prefix)
 
 
 class Balancer:

@@ -24,13 +24,16 @@ import os
 import shutil
 import statistics
 import sys
+import tempfile
 import time
+from pathlib import Path
 from typing import Any
 
+from . import intake
 from .cluster import ClusterView, Redis, start_cluster
 from .flush_probe import FlushProbe
 from .harness import (BLUE, GREY, MIB, ORANGE, TOO_SHORT, Curve, Lab, Load, Panel, Place, Row, add_source, format_latency, format_ms, list_p99, parse_seconds,
-                     print_table, read_setting, read_ticks, run_main, say, write_picture)
+                     print_table, read_cpu, read_setting, read_ticks, run_main, say, write_picture)
 
 DURATION = parse_seconds(read_setting("DURATION", "2h"))
 WARM_UP = parse_seconds(read_setting("WARM_UP", str(DURATION // 4)))
@@ -43,8 +46,8 @@ SLOPE_MAX = 1  # percent an hour
 JUDGED_FROM = 1800  # seconds after the warm-up; in less time, the noise of RSS is larger than the goal
 BLOCKS = 15  # the line is fitted to this many means, because neighbouring samples are not independent
 
-# `cpu` is the node's, in seconds. It and the machine's ticks are totals so far.
-Sample = collections.namedtuple("Sample", "at rss store cpu stolen ticks")
+# `cpu` is the node's and `sender_cpu` the generator's, in seconds. They and the machine's ticks are totals so far.
+Sample = collections.namedtuple("Sample", "at rss store waiting cpu sender_cpu stolen ticks")
 
 
 def start(lab: Lab, place: Place, has_intake: bool) -> tuple[Any, list[Any]]:
@@ -78,9 +81,11 @@ def take_samples(node, generator):
     """Samples the node every second. Returns the samples, and whether the disk had room until the end."""
     began, samples = time.monotonic(), []
     while generator.process.poll() is None and (at := time.monotonic() - began) < DURATION:
-        samples.append(Sample(at, node.read_memory("VmRSS"), node.measure_store(), node.read_cpu(), *read_ticks()))
+        cpu = node.read_cpu(), read_cpu(generator.process.pid)
+        waiting = intake.read_sample(generator.servers[0]).waiting
+        samples.append(Sample(at, node.read_memory("VmRSS"), node.measure_store(), waiting, *cpu, *read_ticks()))
         if len(samples) % 300 == 0:
-            say(f"{at / 60:.0f} min: RSS {samples[-1].rss / MIB:,.0f} MiB, store {samples[-1].store / MIB:,.0f} MiB")
+            say(f"{at / 60:.0f} min: RSS {samples[-1].rss / MIB:,.0f} MiB, store {samples[-1].store / MIB:,.0f} MiB, {waiting:,.0f} wait")
         if shutil.disk_usage(node.data).free < FREE_MIN:
             return samples, False
         time.sleep(1)
@@ -98,9 +103,13 @@ def compute_means(samples, count):
     return [Sample(*map(statistics.fmean, zip(*block))) for block in divide(samples, count)]
 
 
-def compute_cores(samples):
-    """Returns how many cores the node used between the first sample and the last."""
-    return (samples[-1].cpu - samples[0].cpu) / (samples[-1].at - samples[0].at)
+def compute_cores(samples, cpu="cpu"):
+    """Returns how many cores the node or the generator used between the first sample and the last."""
+    return (getattr(samples[-1], cpu) - getattr(samples[0], cpu)) / (samples[-1].at - samples[0].at)
+
+
+def format_cpu(samples: list[Sample], rate: int, cpu: str) -> str:
+    return ", ".join(f"{compute_cores(third, cpu) / rate * 1e6:.0f} µs" for third in divide(samples, 3))
 
 
 def compute_steal(samples):
@@ -125,6 +134,7 @@ def judge_samples(samples, rate):
     slope, error = fit_rss(steady)
     first, *_, last = compute_means(steady, BLOCKS)
     growth = (steady[-1].store - steady[0].store) / (steady[-1].at - steady[0].at)
+    minutes = divide(steady, max(1, len(steady) // 60))
     is_judged = DURATION - WARM_UP >= JUDGED_FROM
     return [
         Row("RSS slope after the warm-up, ± standard error", f"{slope:+.2f} ± {error:.2f} %/h",
@@ -133,8 +143,12 @@ def judge_samples(samples, rate):
             ", ".join(f"{rss / MIB:,.0f} MiB" for rss in (first.rss, last.rss, max(one.rss for one in samples)))),
         Row(f"store at the end, with `retention.records = {RECORDS}`", f"{samples[-1].store / MIB:,.0f} MiB"),
         Row("its growth after the warm-up", f"{growth * 3600 / GIB:,.2f} GiB/h, {growth / rate:,.0f} B a message"),
-        Row("CPU per message sent, in each third", ", ".join(f"{compute_cores(third) / rate * 1e6:.0f} µs" for third in divide(steady, 3))),
-        Row("steal", f"{compute_steal(steady):.1%}"),
+        Row("CPU per message sent, in each third", format_cpu(steady, rate, "cpu")),
+        # Its work does not change, so this shows whether the machine has slowed down.
+        Row("the same for the generator", format_cpu(steady, rate, "sender_cpu")),
+        Row("steal: in all, in the worst minute", f"{compute_steal(steady):.1%}, {max(map(compute_steal, minutes)):.1%}"),
+        Row("waiting in the intake: at most, at the end", f"{max(one.waiting for one in samples):,.0f}, {samples[-1].waiting:,.0f}",
+            "at the end, less than a minute's load", samples[-1].waiting < 60 * rate),
     ]
 
 
@@ -154,19 +168,25 @@ def judge_report(report, probe, node):
     calm = probe.list_calm_seconds(report, WARM_UP)
     stalls, stalled = (node.read_metric(f"syncline_disk_stall_seconds_{part}") for part in ("count", "sum"))
     by_second = list_p99(report["series"])
-    # The generator's report leaves the warm-up's answers out. This counts a webhook in the intake only when it leaves.
-    accepted = node.read_metric("syncline_ingress_events_total", '"accepted"')
-    due, shed = report["warm_up"] + report["intended"], node.read_metric("syncline_room_full_total", '"messages"')
-    stored, drained = (node.read_metric("syncline_intake_total", f'"{outcome}"') for outcome in ("accepted", "drained"))
-    lacking = due - accepted - (stored - drained)
     return [
-        Row("not stored, with the warm-up", f"{lacking:,.0f} of {due:,}; the node was full {shed:,.0f} times", "0", lacking == 0),
-        Row("still in the intake at the end", f"{stored - drained:,.0f}"),
-        Row("not acknowledged after it", f"{report['intended'] - report['acked']:,} of {report['intended']:,}", "0", report["acked"] == report["intended"]),
+        Row("not acknowledged after the warm-up", f"{report['intended'] - report['acked']:,} of {report['intended']:,}", "0", report["acked"] == report["intended"]),
         Row("their causes", describe_refusals(report, calm)),
         Row("the probe's slowest flush; the node's slow flushes", f"{probe.slowest_ms:,.0f} ms; {stalls:,.0f}, together {stalled:.1f} s"),
         Row("latency: p50, p99, p99.9, slowest", format_latency(report["latency"], "p50", "p99", "p99_9", "max")),
         Row("p99 of the median second", format_ms(statistics.median(by_second) if by_second else None)),
+    ]
+
+
+def judge_entities(node: Any, acked: Path, due: int) -> list[Row]:
+    """Compares each entity's own count of its messages with the acknowledged ones, once the intake is empty."""
+    intake.wait_until_drained(node)
+    lost, surplus = intake.compare_counts(node, [acked])
+    with acked.open() as lines:
+        count = sum(1 for _ in lines)
+    return [
+        Row("acknowledged, with the warm-up", f"{count:,} of {due:,}", "all", count == due),
+        Row("of those, not applied", f"{lost:,}", "0", lost == 0 < count),
+        Row("applied twice, or without an acknowledgement", f"{surplus:,}", "0", surplus == 0),
     ]
 
 
@@ -182,6 +202,7 @@ def draw(out, title, samples, series):
     panels = [
         Panel(f"Memory of the {'three nodes' if IS_CLUSTER else 'node'} (RSS), MiB", [Curve("", BLUE, "line", [one.rss / MIB for one in means])]),
         Panel("Memory of Redis, GiB" if IS_CLUSTER else "Store on disk, GiB", [Curve("", ORANGE, "line", [one.store / GIB for one in means])]),
+        Panel("Waiting in the intake", [Curve("", ORANGE, "line", [max(one.waiting for one in block) for block in blocks])]),
         Panel("p99 of a second, ms", [Curve("median", BLUE, "line", pick(statistics.median)), Curve("worst", GREY, "line", pick(max))], is_log=True),
         Panel("Share of all cores, %", [
             Curve("node", BLUE, "line", [100 * compute_cores(block) / os.cpu_count() for block in blocks]),
@@ -203,7 +224,9 @@ def main():
         say(f"{title}; the store may take up to {rate * DURATION * 500 / GIB:.1f} GiB, "
             f"and {shutil.disk_usage(lab.folder).free / GIB:.1f} GiB are free")
         node, nodes = start(lab, lab, has_intake=True)
-        generator = Load(lab.program, nodes, "soak", "load", "--rate", rate, "--entities", ENTITIES, "--series",
+        # In memory, or the generator would wait for the store's disk.
+        acked = Path(lab.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm"))) / "acked"
+        generator = Load(lab.program, nodes, "soak", "load", "--rate", rate, "--entities", ENTITIES, "--series", "--acked", acked,
                          "--warm-up", f"{WARM_UP}s", "--duration", f"{DURATION - WARM_UP}s")
         with FlushProbe(lab.folder) as probe:
             samples, had_room = take_samples(node, generator)
@@ -213,6 +236,7 @@ def main():
         if had_room:
             series = report["series"]
             rows += judge_report(report, probe, node)
+            rows += judge_entities(nodes[0], acked, report["warm_up"] + report["intended"])
             is_clean = not node.list_exceptions()
             rows.append(Row("messages put aside instead of applied", "none" if is_clean else "some", "none", is_clean))
         else:
