@@ -115,10 +115,11 @@ impl SalePlanner<'_> {
         let billing = || self.books.list_billing();
         let billed = billing().filter(|one| one.kind != PostingKind::Credit).flat_map(|one| &one.lines);
         let taken_off = billing().flat_map(|one| &one.goods).chain(due).chain(removed);
+        let added = billed.map(|line| (line.sku.clone(), line.amount.net));
+        let subtracted = taken_off.map(|line| (line.sku.clone(), -line.amount.net));
         let mut excess = BTreeMap::<_, Decimal>::new();
-        for line in billed.cloned().chain(taken_off.map(SaleLine::negate)).filter(|line| !line.sku.is_empty())
-        {
-            *excess.entry(line.sku).or_default() += line.amount.net;
+        for (sku, net) in added.chain(subtracted).filter(|(sku, _)| !sku.is_empty()) {
+            *excess.entry(sku).or_default() += net;
         }
         let slack = find_slack(1, &self.sale.total);
         let to_line = |(sku, net)| SaleLine {
