@@ -79,6 +79,12 @@ GROUPS = {
     "browser": Group("the console in Chromium", 13, ("browser",), is_serial=True),
     "package": Group("the Debian package and the tarball", 2, ("package",)),
     "instructions": Group("instructions of a message and an order", 2, ("valgrind",)),
+    "comparison": Group(
+        "the benchmark's orders make the same calls as on Restate",
+        4,
+        ("node",),
+        {"comparison": """sh -c 'scripts/bench orders "$SYNCLINE" --runs 100:100 --restate'"""},
+    ),
     "contracts": Group(
         "the API, judged by other people's programs", 3, ("python", "node", "redis"), {"contracts": "scripts/contracts"}
     ),
