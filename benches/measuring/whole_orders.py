@@ -195,8 +195,9 @@ class Run:
         costs = self.measure(count, lambda: send_concurrently(self.servers[0].port, orders), "accounts.deliver_order", count)
         if (invoices := self.read_summary()["operations"]["accounts.issue_invoice"]["applied"]) != count:
             raise harness.Failure(f"the ERP has {invoices} invoices for {count} orders")
-        # A call that is this rare belongs to no order. It is a poll, or its answer is kept, like the list of taxes.
-        costs["calls"] = {name: calls for name, calls in costs["calls"].items() if calls > count / 10}
+        # No order has these calls of its own: a node polls once as it starts, and keeps the list of taxes for minutes.
+        shared = ("accounts.list_changed_invoices", "office.list_", "accounts.list_taxes")
+        costs["calls"] = {name: count for name, count in costs["calls"].items() if not name.startswith(shared)}
         return costs
 
 
