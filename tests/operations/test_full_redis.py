@@ -63,6 +63,13 @@ class SmallSite(Site):
         for node in self.nodes.values():
             node.wait_for(lambda node=node: f'kind="limit"}} {limit // 100 * 90}' in node.fetch("GET", "/metrics").text)
 
+    def limit_to_committed(self, percent):
+        """Sets the limit of which that share is committed. In so small a Redis, its buffers alone move the share by two points."""
+        gauges = re.findall(r'kind="(?:used|promised)"} (\d+)', self.nodes["a"].fetch("GET", "/metrics").text)
+        used, promised = map(int, gauges)
+        self.limit_memory((used + promised) * 100 // percent)
+        time.sleep(1)  # The intake asks for the room four times a second.
+
     def offer_order(self, number, **facts):
         """Sends an order's report once, and returns the answer."""
         _, event, message = build_order(number, number, **facts)
@@ -155,10 +162,17 @@ class FullRedis(unittest.TestCase):
         site.run("connector pause accounts --reason test")
         site.limit_memory(site.read_memory() + ROOM)
 
-        self.assertEqual(len(site.offer_orders(iter(range(1, count)))), count - 1)
+        self.assertEqual(len(site.offer_orders(iter(range(1, 100)))), 99)
         wait_until(site.list_alarms)
+        site.limit_to_committed(89)
+        self.assertEqual(len(site.offer_orders(iter(range(100, count)))), count - 100)
 
-        # An open order gets its payment from behind the backlog, and the backlog holds no timer of another record.
+        # The payment of an open order must not overtake the backlog, so it needs room in the intake too.
+        site.limit_to_committed(97)
+        self.assertEqual(site.offer_order(0).status, 429)
+        site.limit_to_committed(89)
+
+        # The order gets it from behind the backlog, and the backlog holds no timer of another record.
         self.assertEqual(site.offer_order(0).status, 202)
         wait_until(lambda: site.ask("entities/order/webshop-0")["status"] != "awaiting_payment", "the payment")
         wait_until(lambda: site.tell_note("A", "drop").raise_for_status(), "the command")
