@@ -1,4 +1,4 @@
-"""Three nodes on a Redis Cluster of three primaries: readiness, status and metrics while a part of it, or all of it, is away."""
+"""Readiness, status and metrics while a part of a Redis Cluster, or all of it, is away, and after a single node has stalled."""
 
 import base64
 import os
@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.kit.node import PROGRAM, Node, Server, find_port, wait_until
@@ -57,6 +58,35 @@ def scrape(node):
     return {name: float(value) for name, value in re.findall(r"^([a-z].*) (\S+)$", text, re.MULTILINE)}
 
 
+def write_files(folder):
+    for name, text in FILES.items():
+        (folder / "config" / name).parent.mkdir(parents=True)
+        (folder / "config" / name).write_text(text)
+
+
+class EmbeddedStore(unittest.TestCase):
+    def test_a_stall_that_outlasts_the_default_lease_refuses_nothing(self):
+        folder, secret = Path(self.enterContext(tempfile.TemporaryDirectory())), os.urandom(32).hex()
+        write_files(folder)
+        node = self.enterContext(Node(folder, {"node.config_dir": folder / "config"}, env={"SHOP_SECRET": secret}))
+        paths = [path for key in KEYS for path in ("/readyz", f"/v1/entities/note/{key}")]
+        senders = self.enterContext(ThreadPoolExecutor(len(paths) + len(KEYS)))
+
+        def send(key, number):
+            body = {"id": f"{key}-{number}", "type": "written", "key": key}
+            return node.fetch("POST", "/hooks/shop", body, {"authorization": f"Bearer {secret}"})
+
+        self.assertEqual({send(key, "first").status for key in KEYS}, {200})
+        for number in range(3):
+            node.process.send_signal(signal.SIGSTOP)
+            answers = [senders.submit(node.fetch, "GET", path) for path in paths]
+            answers += [senders.submit(send, key, number) for key in KEYS]
+            time.sleep(3)
+            node.process.send_signal(signal.SIGCONT)
+            self.assertEqual([one.result().text for one in answers if one.result().status != 200], [])
+        self.assertGreater(scrape(node)["syncline_lease_margin_seconds"], 30)
+
+
 class RedisCluster(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -66,9 +96,7 @@ class RedisCluster(unittest.TestCase):
             ask(self.primaries[0], "CLUSTER", "MEET", "127.0.0.1", other.port, other.port + 1)
         for primary in self.primaries:
             wait_until(lambda primary=primary: "cluster_slots_ok:16384" in ask(primary, "CLUSTER", "INFO"), "the slots")
-        for name, text in FILES.items():
-            (self.folder / "config" / name).parent.mkdir(parents=True)
-            (self.folder / "config" / name).write_text(text)
+        write_files(self.folder)
         peers = {name: f"127.0.0.1:{find_port()}" for name in "abc"}
         settings = {
             "node.config_dir": self.folder / "config",

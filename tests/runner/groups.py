@@ -64,7 +64,7 @@ GROUPS = {
     "rules": Group("typed rules against release 0.4, and planted faults", 25),
     "cluster": Group("real clusters, replicas and leases", 15, ("redis",), environment=NEW_SEED, is_serial=True),
     "readiness": Group(
-        "three nodes while primaries of a Redis Cluster are away",
+        "primaries of a Redis Cluster are away; a single node stalls",
         2,
         ("redis",),
         {"readiness": "python3 -m unittest tests/operations/test_readiness.py"},

@@ -15,6 +15,10 @@ use crate::Error;
 /// The retention time of an `Idempotency-Key` and of an event's id. Published in the API documentation.
 const API_IDS_FOR: Duration = Duration::from_hours(7 * 24);
 
+/// The least time for which a node answers without a sign of life from its embedded store. No other node can take over, so a shorter
+/// wait would only turn a stall of the machine into refusals.
+const EMBEDDED_PATIENCE: Duration = Duration::from_mins(1);
+
 /// Returns true if no other node can use the store, so that this one holds all shards.
 pub(super) fn holds_all_shards(settings: &Settings) -> bool {
     settings.journal.store == StoreKind::Embedded
@@ -50,6 +54,7 @@ pub(super) fn find_shown_regions(cluster: &ClusterSettings) -> Option<Arc<[Strin
 
 pub(super) fn host_config(settings: &Settings, regions: Arc<Regions>) -> HostConfig {
     let limits = &settings.limits;
+    let (takes_all, give_up) = (holds_all_shards(settings), settings.journal.lease.give_up);
     HostConfig {
         resident_max: limits.residents_max.get(),
         resident_bytes_max: limits.resident_bytes.bytes(),
@@ -60,9 +65,9 @@ pub(super) fn host_config(settings: &Settings, regions: Arc<Regions>) -> HostCon
         inside_in_flight_max: limits.inside_in_flight.get(),
         snapshot_every: settings.passivation.snapshot_after.get(),
         records_max: settings.retention.records.get(),
-        takes_all: holds_all_shards(settings),
+        takes_all,
         renew_every: settings.journal.lease.renew,
-        lease: settings.journal.lease.give_up,
+        lease: if takes_all { give_up.max(EMBEDDED_PATIENCE) } else { give_up },
         regions,
         region: settings.cluster.region.as_deref().map(|region| Region(region.into())),
         ..HostConfig::new(NodeId(settings.node.name.as_str().into()))
