@@ -436,6 +436,7 @@ def test_goods_keep_their_day_when_the_answer_to_their_validation_is_lost(books,
     transfers = [["sale_id.origin", "=", f"shop-{order['number']}"], ["state", "=", "done"]]
     with Server(forward) as proxy:
         integration = Integration(tmp_path / "it", books.erp.system, env=books.erp.environment(proxy.url))
+        books.erp.configure(integration.folder)
         set_key(integration.folder, "since", "2020-01-01")
         set_key(integration.folder, "tie_out", {"at": "never"})
         overlay(integration.folder, "sources", "erp", poll={"every": "1h", "start": f"{TODAY}T23:59:00Z"})
@@ -918,6 +919,7 @@ def test_the_balances_of_subscribers_need_the_account_for_gift_cards(books, tmp_
     erp = books.erp
     billing = Integration(tmp_path / "it", f"stripe,{erp.system}", env=erp.environment(erp.url), template="subscription")
     erp.configure(billing.folder)
+    billing.edit("tables/odoo.csv", "deferred_revenue_account,,", "deferred_revenue_account,0990,")
     booking = {"customer_id": books.customer, "date": TODAY, "account": "gift_card", "amount": money("5.00")}
 
     def refuse(reason):
