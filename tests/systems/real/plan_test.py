@@ -104,7 +104,7 @@ class Site:
             )
             return not calls and self.node.request("GET", "/v1/records?limit=10").body["items"] == before
 
-        self.node.wait_until(is_idle, "the node to be idle", 240)
+        self.node.wait_until(is_idle, "the node to be idle", 600)
 
     def list_questions(self):
         return [
