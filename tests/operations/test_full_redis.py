@@ -64,7 +64,7 @@ class SmallSite(Site):
             node.wait_for(lambda node=node: f'kind="limit"}} {limit // 100 * 90}' in node.fetch("GET", "/metrics").text)
 
     def limit_to_committed(self, percent):
-        """Sets the limit of which that share is committed. In so small a Redis, its buffers alone move the share by two points."""
+        """Sets the limit of which that share is committed. Buffers alone move the share of so small a Redis by two points."""
         gauges = re.findall(r'kind="(?:used|promised)"} (\d+)', self.nodes["a"].fetch("GET", "/metrics").text)
         used, promised = map(int, gauges)
         self.limit_memory((used + promised) * 100 // percent)
