@@ -400,9 +400,11 @@ class Simulated(Erp):
         return {one.customer: one.details["customer"]["name"] for _, one in self.list_documents() if one.kind == "invoice"}
 
     def list_documents(self):
-        page, names = {"next": 0}, {"receivable": "receivables", "revenue": "sales"}
-        while page["next"] is not None:
-            page = self.ask("read_figures", **{"from": "2000-01-01", "until": "2999-01-01", "cursor": str(page["next"])})
+        cursor, names = {}, {"receivable": "receivables", "revenue": "sales"}
+        while cursor is not None:
+            page = self.ask("read_figures", **{"from": "2000-01-01", "until": "2999-01-01", "cursor": cursor})
+            assert page["next"] != cursor, "the same page would be read for ever"
+            cursor = page["next"]
             for entry in page["entries"]:
                 lines = [(names.get(one["account"], one["account"]), Decimal(one["amount"].split()[0])) for one in entry["lines"]]
                 document = Document(
