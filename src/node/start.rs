@@ -33,6 +33,7 @@ use syncline_outbox::{self as outbox, Dispatcher, DispatcherDeps};
 use syncline_routing::counts::BoardCounts;
 use syncline_routing::shards::ShardAcquisition;
 use syncline_routing::{self as cluster, Router, blobs};
+use syncline_tasks::balance::OpeningBalance;
 use syncline_tasks::calls::CallRecorder;
 use syncline_tasks::indexer::Indexer;
 use syncline_tasks::links::DecisionLinks;
@@ -133,7 +134,7 @@ pub(crate) async fn assemble(
         tasks,
         is_same_process,
     };
-    let (schedules, notice_plan) =
+    let (mut schedules, notice_plan) =
         (Schedules::new(&integration, &*startup.lookup.0), NoticePlan::of(&integration));
     let mask = integration.catalog.mask();
     let entrance = startup.open_entrance(port, &integration)?;
@@ -145,6 +146,10 @@ pub(crate) async fn assemble(
     let sender_notes =
         senders::check_senders(&startup.journal, &integration.senders, startup.clock.now()).await?;
     Box::pin(startup.relink_archive(&integration)).await?;
+    // These reads need every shard, so they come before the node joins. Otherwise it would take shards, and drop them, at each try.
+    schedules.watched.load_shapes(&startup.journal).await?;
+    let opening =
+        OpeningBalance::load(&startup.journal, &settings.node.name, remembered.acknowledged).await?;
 
     let Integration {
         catalog,
@@ -165,14 +170,8 @@ pub(crate) async fn assemble(
     let reached_by = (entrance.listener.address(), &entrance.guard);
     let entities = startup.start_entities(processes, &sources, reached_by, begun).await?;
     startup.check_archive(entities.host.catalog(), |name| connectors.contains_key(name))?;
-    let background = BackgroundTasks::open(
-        schedules,
-        &entities.router,
-        &startup.journal,
-        &startup.clock,
-        remembered.acknowledged,
-    )
-    .await?;
+    let background =
+        BackgroundTasks::new(schedules, &entities.router, &startup.journal, &startup.clock, opening);
 
     // Load the operators' settings before the first call, so that a paused connector stays paused.
     entities.overrides.refresh().await?;

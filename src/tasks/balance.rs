@@ -103,6 +103,35 @@ pub(crate) fn lacks_records(
     count_missing(answered, &sum_records_of(tallies, node)).values().any(|missing| *missing > 0)
 }
 
+/// The counts of one node at its start.
+#[derive(Debug)]
+pub struct OpeningBalance {
+    /// Its records in the store.
+    own: BTreeMap<String, RecordCounts>,
+    /// The messages that it had acknowledged.
+    kept: BTreeMap<String, AckCounts>,
+}
+
+impl OpeningBalance {
+    /// Reads the counts of `node`. `remembered` is what the node's own directory says that it has acknowledged.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    pub async fn load(
+        journal: &SharedJournal,
+        node: &str,
+        remembered: BTreeMap<String, AckCounts>,
+    ) -> Result<Self, Error> {
+        let own = sum_records_of(&journal.tallies().await?, node);
+        let mut kept = parse_counts(&journal.notes().await?).remove(node).unwrap_or_default();
+        for (source, counts) in remembered {
+            let known = kept.entry(source).or_default();
+            known.new = known.new.max(counts.new);
+        }
+        Ok(Self { own, kept })
+    }
+}
+
 /// Checks the balance.
 #[derive(Debug)]
 pub struct BalanceChecker {
@@ -120,25 +149,15 @@ pub struct BalanceChecker {
 }
 
 impl BalanceChecker {
-    /// Creates the balance from the store's counts. `owners` are the teams responsible for the sources, and `remembered` is what
-    /// the node's own directory says that it has acknowledged.
-    ///
-    /// # Errors
-    /// If the store cannot be read.
-    pub async fn open(
+    /// Creates the balance from the store's counts. `owners` are the teams responsible for the sources.
+    pub fn new(
         router: &Router,
         journal: &SharedJournal,
         clock: &SharedClock,
         owners: BTreeMap<String, String>,
-        remembered: BTreeMap<String, AckCounts>,
-    ) -> Result<Arc<Self>, Error> {
+        OpeningBalance { own, kept }: OpeningBalance,
+    ) -> Arc<Self> {
         let node = router.host().node().to_string();
-        let own = sum_records(&journal.tallies().await?, Some(&node));
-        let mut kept = parse_counts(&journal.notes().await?).remove(&node).unwrap_or_default();
-        for (source, counts) in remembered {
-            let known = kept.entry(source).or_default();
-            known.new = known.new.max(counts.new);
-        }
         let lost = count_missing(&kept, &own);
         {
             let mut all = router.acks().lock();
@@ -151,7 +170,7 @@ impl BalanceChecker {
         let off = lost.into_iter().filter(|(_, missing)| *missing > 0).collect();
         let (router, journal, clock) = (router.clone(), journal.clone(), clock.clone());
         let (off, raised_at, unsent) = (Mutex::new(off), Mutex::new(clock.now()), Mutex::default());
-        Ok(Arc::new(Self { node, router, journal, clock, owners, off, raised_at, unsent }))
+        Arc::new(Self { node, router, journal, clock, owners, off, raised_at, unsent })
     }
 
     /// Checks the balance until `stopping`, and once more at the end.

@@ -16,7 +16,7 @@ use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
 use syncline_ingress::Ingress;
 use syncline_integration::{Files, Integration};
-use syncline_journal::{Error, SharedJournal};
+use syncline_journal::SharedJournal;
 use syncline_outbox::Dispatcher;
 use syncline_routing::Router;
 use syncline_shapes::{ProcessReads, SystemShapes};
@@ -51,6 +51,8 @@ pub struct WatchedSystems {
     files: Arc<Files>,
     /// The doors that do not watch yet, each with what processes read of its documents.
     inactive: Vec<(Arc<SystemShapes>, ProcessReads)>,
+    /// The number of the last journal entry that was loaded of each stored shape.
+    loaded: BTreeMap<EntityId, u64>,
 }
 
 impl WatchedSystems {
@@ -71,7 +73,8 @@ impl WatchedSystems {
             system.region = system.region.take().or_else(|| region.clone());
             system.doors.push(shapes.clone());
         }
-        Self { by_name, files: integration.files.clone(), inactive: passed::list_process_reads(integration) }
+        let (files, inactive) = (integration.files.clone(), passed::list_process_reads(integration));
+        Self { by_name, files, inactive, loaded: BTreeMap::new() }
     }
 }
 
@@ -83,8 +86,6 @@ pub struct ShapeWatch {
     journal: SharedJournal,
     clock: SharedClock,
     started_at: Timestamp,
-    /// The number of the last journal entry that was loaded of each stored shape.
-    loaded: BTreeMap<EntityId, u64>,
     /// The time of this node's last note that it holds something, by system.
     noted: BTreeMap<Arc<str>, Timestamp>,
     /// The systems whose exceptions were open at the last look.
@@ -92,23 +93,17 @@ pub struct ShapeWatch {
 }
 
 impl ShapeWatch {
-    /// Loads the stored shapes, and lets sources and connectors watch. Call it before the first message and the first call.
-    ///
-    /// # Errors
-    /// If the store cannot be read.
-    pub async fn open(
-        systems: WatchedSystems,
+    /// Lets sources and connectors watch. Call it after [`WatchedSystems::load_shapes`], and before the first message and the first call.
+    pub fn new(
+        mut systems: WatchedSystems,
         router: &Router,
         journal: &SharedJournal,
         clock: &SharedClock,
-    ) -> Result<Self, Error> {
+    ) -> Self {
+        systems.inactive.drain(..).for_each(|(shapes, passed)| shapes.activate(passed));
         let (router, journal, clock, started_at) =
             (router.clone(), journal.clone(), clock.clone(), clock.now());
-        let (loaded, noted, open) = Default::default();
-        let mut watch = Self { systems, router, journal, clock, started_at, loaded, noted, open };
-        watch.load_shapes().await?;
-        watch.systems.inactive.drain(..).for_each(|(shapes, passed)| shapes.activate(passed));
-        Ok(watch)
+        Self { systems, router, journal, clock, started_at, noted: BTreeMap::new(), open: BTreeSet::new() }
     }
 
     fn list_doors(&self) -> impl Iterator<Item = &Arc<SystemShapes>> {

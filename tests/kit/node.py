@@ -289,3 +289,17 @@ class Node(Server):
         file = self.data / "token"
         token = self.token or (file.exists() and file.read_text().strip())
         return {"authorization": f"Bearer {token}"} if token else {}
+
+    def scrape(self) -> dict[str, float]:
+        """Returns the value of each series in `/metrics`, by its name and labels as they are written there."""
+        text = self.fetch("GET", "/metrics").raise_for_status().text
+        return {series: float(value) for series, value in re.findall(r"^([a-z].*) (\S+)$", text, re.MULTILINE)}
+
+    def metric(self, name: str, **labels: object) -> float | None:
+        """Returns the sum of a metric's series that have these labels, or None if there are none."""
+        values = [
+            value
+            for series, value in self.scrape().items()
+            if series.partition("{")[0] == name and all(f'{label}="{text}"' in series for label, text in labels.items())
+        ]
+        return sum(values) if values else None

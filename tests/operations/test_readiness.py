@@ -53,11 +53,6 @@ def ask(server, *command):
     return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=True, timeout=30).stdout.strip()
 
 
-def scrape(node):
-    text = node.fetch("GET", "/metrics").raise_for_status().text
-    return {name: float(value) for name, value in re.findall(r"^([a-z].*) (\S+)$", text, re.MULTILINE)}
-
-
 def write_files(folder):
     for name, text in FILES.items():
         (folder / "config" / name).parent.mkdir(parents=True)
@@ -84,7 +79,9 @@ class EmbeddedStore(unittest.TestCase):
             time.sleep(3)
             node.process.send_signal(signal.SIGCONT)
             self.assertEqual([one.result().text for one in answers if one.result().status != 200], [])
-        self.assertGreater(scrape(node)["syncline_lease_margin_seconds"], 30)
+        gauges = node.scrape()
+        patience = gauges["syncline_lease_age_seconds"] + gauges["syncline_lease_margin_seconds"]
+        self.assertAlmostEqual(patience, 60, delta=10)
 
 
 class RedisCluster(unittest.TestCase):
@@ -158,7 +155,7 @@ class RedisCluster(unittest.TestCase):
         self.assertGreater(len(keys), 3)
         until = time.monotonic() + FAULT
         while time.monotonic() < until:
-            self.assertEqual([node.fetch("GET", "/readyz").text for node in self.nodes], ["ready"] * 3)
+            self.assertEqual([node.fetch("GET", "/readyz").text for node in self.nodes], ["ready"] * len(self.nodes))
             time.sleep(0.1)
         self.assertEqual({self.send(node, key) for node in self.nodes for key in keys}, {200})
         status = self.read_status()
@@ -177,11 +174,18 @@ class RedisCluster(unittest.TestCase):
         migrate = ["MIGRATE", "127.0.0.1", target.port, "", 0, 5000, "KEYS"]
         self.assertEqual(ask(source, *migrate, f"{tag}:l"), "OK")
         self.assert_others_work(1, keys)
-        # A node that starts meanwhile becomes ready.
-        self.nodes[2].restart()
+        # A node that starts meanwhile cannot read all shards. It waits, and leaves its share to the others.
+        late = self.nodes.pop()
+        late.kill()
+        earlier = len(late.read_log())
+        late.spawn().wait_for(lambda: late.read_log()[earlier:].count("retrying") > 2, "three tries to start")
+        self.assertNotIn("took shards", late.read_log()[earlier:])
+        wait_until(lambda: sum(node.metric("syncline_shards_owned") for node in self.nodes) >= 255, "the takeover")
+        self.assert_others_work(1, keys)
         self.assertEqual(ask(source, *migrate, *ask(source, "CLUSTER", "GETKEYSINSLOT", slot, 1000).split()), "OK")
         for primary in (target, source, self.primaries[2]):
             ask(primary, "CLUSTER", "SETSLOT", slot, "NODE", ask(target, "CLUSTER", "MYID"))
+        self.nodes.append(late.wait_until_ready())
 
     def lose_a_primary(self, lost, begin, end):
         unknown = len(ask(lost, "KEYS", "{syncline.s*}:l").split())
@@ -201,11 +205,11 @@ class RedisCluster(unittest.TestCase):
             'syncline_exceptions_open{process="quarantine",class="quarantine"}',
         )
         node = self.nodes[0]
-        before = wait_until(lambda: (found := scrape(node))[age] < 1 and found, "fresh gauges")
+        before = wait_until(lambda: (found := node.scrape())[age] < 1 and found, "fresh gauges")
         self.assertEqual(before[exceptions], UNREADABLE)
         begin()
         wait_until(lambda: not any(node.is_ready() for node in self.nodes), "all nodes to be unready")
-        during = wait_until(lambda: (found := scrape(node))[age] > FAULT and found, "old gauges")
+        during = wait_until(lambda: (found := node.scrape())[age] > FAULT and found, "old gauges")
         kept = [
             name for name in before if name.startswith(("syncline_process_instances{", "syncline_balance_messages", exceptions))
         ]
@@ -222,9 +226,8 @@ class RedisCluster(unittest.TestCase):
     def test_nodes_are_ready_while_any_primary_answers_and_their_metrics_outlast_all(self):
         for count in range(1, UNREADABLE + 1):
             self.send(self.nodes[0], None)
-            totals = [
-                value for name, value in scrape(self.nodes[count % 3]).items() if name.startswith("syncline_exceptions_open")
-            ]
+            gauges = self.nodes[count % 3].scrape()
+            totals = [value for name, value in gauges.items() if name.startswith("syncline_exceptions_open")]
             self.assertEqual(totals, [count], "each node counts the exceptions of all, at once")
         first, second, _ = everything = self.primaries
         faults = {

@@ -8,11 +8,10 @@ use syncline_books::TieOutPlan;
 use syncline_connector::find_address;
 use syncline_ingress::Ingress;
 use syncline_integration::Integration;
-use syncline_journal::{Error, SharedJournal};
+use syncline_journal::SharedJournal;
 use syncline_routing::Router;
-use syncline_routing::acks::AckCounts;
 use syncline_tasks::TaskSet;
-use syncline_tasks::balance::BalanceChecker;
+use syncline_tasks::balance::{BalanceChecker, OpeningBalance};
 use syncline_tasks::findings::FindingRecorder;
 use syncline_tasks::polls::{PollScheduler, PollSource};
 use syncline_tasks::queues::QueueConsumers;
@@ -40,7 +39,7 @@ pub(crate) struct Schedules {
     plans: Vec<ReconcilePlan>,
     polled: Vec<PollSource>,
     synced: Vec<SyncedProcess>,
-    watched: WatchedSystems,
+    pub(crate) watched: WatchedSystems,
     owners: BTreeMap<String, String>,
     tie_outs: Vec<TieOutPlan>,
     /// The addresses of the systems that tie-outs read.
@@ -68,18 +67,15 @@ impl Schedules {
 
 impl BackgroundTasks {
     /// Creates the components.
-    ///
-    /// # Errors
-    /// If the store cannot be read.
-    pub(crate) async fn open(
+    pub(crate) fn new(
         schedules: Schedules,
         router: &Router,
         journal: &SharedJournal,
         clock: &SharedClock,
-        acknowledged: BTreeMap<String, AckCounts>,
-    ) -> Result<Self, Error> {
+        opening: OpeningBalance,
+    ) -> Self {
         let findings = FindingRecorder { router: router.clone(), clock: clock.clone() };
-        Ok(Self {
+        Self {
             results: Arc::new(ResultRouter { findings: findings.into(), ..ResultRouter::default() }),
             polls: PollScheduler::new(router.host(), journal, clock, schedules.polled),
             reconciler: Arc::new(Reconciler::new(router, journal, clock, schedules.plans)),
@@ -91,9 +87,9 @@ impl BackgroundTasks {
                 schedules.tie_outs,
                 schedules.addresses,
             )),
-            shapes: ShapeWatch::open(schedules.watched, router, journal, clock).await?,
-            balance: BalanceChecker::open(router, journal, clock, schedules.owners, acknowledged).await?,
-        })
+            shapes: ShapeWatch::new(schedules.watched, router, journal, clock),
+            balance: BalanceChecker::new(router, journal, clock, schedules.owners, opening),
+        }
     }
 
     /// Starts the background tasks.

@@ -8,25 +8,28 @@ use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
 use syncline_base::codec;
 use syncline_base::deliver::{Deliver as _, Priority};
-use syncline_journal::Error;
+use syncline_journal::{Error, SharedJournal};
 use syncline_model::builtin::SYSTEM_SHAPE;
 use syncline_model::hash::Hash;
 
-use super::{ShapeWatch, list_heads};
+use super::{ShapeWatch, WatchedSystems, list_heads};
 
-impl ShapeWatch {
+impl WatchedSystems {
     /// Merges the stored shapes that have changed into those in memory. It reads the journal, so it needs no shard.
-    pub(super) async fn load_shapes(&mut self) -> Result<(), Error> {
-        for head in list_heads(&self.journal, SYSTEM_SHAPE, "").await? {
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    pub async fn load_shapes(&mut self, journal: &SharedJournal) -> Result<(), Error> {
+        for head in list_heads(journal, SYSTEM_SHAPE, "").await? {
             let mut key = head.entity.key().split(':');
-            let (door, system) = (key.next(), key.next().and_then(|name| self.systems.by_name.get(name)));
+            let (door, system) = (key.next(), key.next().and_then(|name| self.by_name.get(name)));
             let shapes = system
                 .and_then(|system| system.doors.iter().find(|shapes| Some(shapes.door().word()) == door));
             let Some(shapes) = shapes.filter(|_| self.loaded.get(&head.entity) != Some(&head.seq)) else {
                 continue;
             };
             // A shape that cannot be read is learnt again.
-            let frames = self.journal.records(&head.entity, head.seq, 1).await.unwrap_or_default();
+            let frames = journal.records(&head.entity, head.seq, 1).await.unwrap_or_default();
             let record = frames.first().and_then(|frame| codec::decode_record(frame).ok());
             if let Some(data) = record.as_ref().and_then(|record| record.envelope.body.data())
                 && let (Some(stream), Some(members)) =
@@ -38,11 +41,13 @@ impl ShapeWatch {
         }
         Ok(())
     }
+}
 
+impl ShapeWatch {
     /// Merges the other nodes' shapes, and saves those to which this node has added something.
     pub(super) async fn save_shapes(&mut self) -> Result<(), String> {
         if self.journal.is_shared() {
-            self.load_shapes().await.map_err(|error| error.to_string())?;
+            self.systems.load_shapes(&self.journal).await.map_err(|error| error.to_string())?;
         }
         for (name, system) in &self.systems.by_name {
             for (shapes, stream) in system
