@@ -18,6 +18,7 @@ from .site import Site
 # The memory beyond that of the idle cluster. It holds about 130 finished orders, and 600 that have just begun.
 ROOM = 4 << 20
 SENDERS = 12
+MEMORY = "syncline_store_memory_bytes"
 NOTE = """
 process: note
 version: 1
@@ -61,12 +62,12 @@ class SmallSite(Site):
     def limit_memory(self, limit):
         self.tell_redis(self.redis[0], "CONFIG", "SET", "maxmemory", str(limit))
         for node in self.nodes.values():
-            node.wait_for(lambda node=node: f'kind="limit"}} {limit // 100 * 90}' in node.fetch("GET", "/metrics").text)
+            node.wait_for(lambda node=node: node.metric(MEMORY, kind="limit") == limit // 100 * 90)
 
     def limit_to_committed(self, percent):
         """Sets the limit of which that share is committed. Buffers alone move the share of so small a Redis by two points."""
-        gauges = re.findall(r'kind="(?:used|promised)"} (\d+)', self.nodes["a"].fetch("GET", "/metrics").text)
-        used, promised = map(int, gauges)
+        gauges = self.nodes["a"].scrape()
+        used, promised = (int(gauges[f'{MEMORY}{{kind="{kind}"}}']) for kind in ("used", "promised"))
         self.limit_memory((used + promised) * 100 // percent)
         time.sleep(1)  # The intake asks for the room four times a second.
 

@@ -96,15 +96,11 @@ class Outage(unittest.TestCase):
             self.assertGreater(self.read_gauge(name, "oldest_seconds"), OUTAGE / 2)
         self.assertEqual(self.count_served(), 0, "the alert SynclineShardsUnserved must page")
 
-    def read_series(self, node, series):
-        text = self.nodes[node].fetch("GET", "/metrics").raise_for_status().text
-        return float(re.search(rf"^{series} (.+)", text, re.MULTILINE)[1])
-
     def count_served(self):
-        return sum(self.read_series(node, "syncline_shards_owned") for node in self.nodes)
+        return sum(node.scrape()["syncline_shards_owned"] for node in self.nodes.values())
 
     def read_gauge(self, node, name):
-        return self.read_series(node, f'syncline_spool_{name}{{source="shop"}}')
+        return self.nodes[node].scrape()[f'syncline_spool_{name}{{source="shop"}}']
 
     def list_files(self, node):
         return sorted(self.nodes[node].data.glob("spool/*/*"))

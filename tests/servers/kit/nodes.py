@@ -68,12 +68,6 @@ class Node(base.Node, Server):
     def exceptions(self):
         return self.list_items("/v1/exceptions")
 
-    def metric(self, name, **labels):
-        """Returns the sum of a metric's series that have these labels, or None if there are none."""
-        series = re.findall(rf"^{name}(\{{.*\}})? (\S+)$", self.request("/metrics"), re.MULTILINE)
-        values = [float(value) for found, value in series if all(f'{k}="{v}"' in found for k, v in labels.items())]
-        return sum(values) if values else None
-
     def cli(self, *arguments, check=True):
         """Runs a command of `syncline` against this node."""
         env = {**self.env, "SYNCLINE_NODE": self.url, "SYNCLINE_CONFIG_DIR": str(self.config)}
