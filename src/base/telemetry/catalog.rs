@@ -289,7 +289,7 @@ pub(super) const SHARDS: Metric = Metric::gauge("syncline_shards_owned", &[], "S
 pub(super) const LEASE_AGE: Metric = Metric::gauge(
     "syncline_lease_age_seconds",
     &[],
-    "Time since the oldest renewal among the leases of this node; at journal.lease.give_up the node stops answering",
+    "Time since the oldest renewal among the leases of this node; on Redis, the node stops answering at journal.lease.give_up",
 );
 pub(super) const LEASE_MARGIN: Metric = Metric::gauge(
     "syncline_lease_margin_seconds",
@@ -375,7 +375,7 @@ pub(super) const DAMAGE: Metric = Metric::gauge(
 pub(super) const STORE_MEMORY: Metric = Metric::gauge(
     "syncline_store_memory_bytes",
     &["kind"],
-    "Memory of the fullest Redis server: used, and the limit from which new messages are refused, if the server has one",
+    "Memory of the fullest Redis server; if it has a limit, new messages are refused when used and promised together reach limit",
 );
 pub(super) const GAUGES_AGE: Metric = Metric::gauge(
     "syncline_gauges_age_seconds",
