@@ -69,6 +69,7 @@ impl Bug {
         match self {
             Self::TailNotSentAgain => 7,
             Self::RollbackTriedAgain => 5,
+            Self::EffectWithoutLease => 70,
             _ => 0,
         }
     }
