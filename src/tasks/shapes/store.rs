@@ -15,7 +15,7 @@ use syncline_model::hash::Hash;
 use super::{ShapeWatch, WatchedSystems, list_heads};
 
 impl WatchedSystems {
-    /// Merges the stored shapes that have changed into those in memory. It reads the journal, so it needs no shard.
+    /// Merges the stored shapes that have changed into those in memory. The node need not hold a shard, but all must be readable.
     ///
     /// # Errors
     /// If the store cannot be read.
